@@ -151,7 +151,7 @@ allows_sleep() { ! blocks_sleep "$1"; }
 # Neither node has a local login, so both depend on the package's polkit rule. The machines never really sleep.
 stay_awake() {
   local job name
-  job=$(ann 'rm -f stop; mosq submit --on deb13 -- sh -c "until [ -e stop ]; do sleep 1; done"')
+  job=$(ann 'rm -f stop; mosq submit --system host --on deb13 -- sh -c "until [ -e stop ]; do sleep 1; done"')
   for name in deb12 deb13; do await blocks_sleep "$name"; done
   for name in deb12 deb13; do
     on "root@$name" 'install -D /dev/stdin /run/systemd/system/systemd-suspend.service.d/lab.conf
@@ -161,7 +161,8 @@ polkit.addRule(function (action, subject) {
     return subject.user === "bob" && /login1.suspend(-multiple-sessions)?$/.test(action.id) ? polkit.Result.YES : null;
 });
 END
-    expect 'denied|authentication|inhibit' on "root@$name" "runuser -u bob -- $SUSPEND"
+    # The wording differs between versions. The same request succeeds below, once the lock is gone.
+    expect 'Call failed' on "root@$name" "runuser -u bob -- $SUSPEND"
     on "root@$name" '[ ! -e /run/suspended ]'
   done
   ann ": >stop; mosq wait $job"

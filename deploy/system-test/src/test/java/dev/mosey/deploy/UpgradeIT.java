@@ -184,9 +184,11 @@ class UpgradeIT {
     List<CompletableFuture<CommandResult>> sessions =
         NODES.stream().map(this::startSession).toList();
 
+    setTune("alpha", "differential", "0.37");
     for (String node : NODES) {
       upgrade(node);
       assertJobsRunBetweenAllNodes();
+      assertTunesSpread(node);
       assertHandoverUsesOnly(name -> hasCopies || isUpgraded(name));
       migrate(migratingId, nextNode(host(migratingId)));
       if (hasLiveMigration) {
@@ -222,6 +224,25 @@ class UpgradeIT {
     }
     mosey.run("mosq", "wait", migratingId).ok();
     heldJobs.forEach(this::assertHeldArrayRuns);
+  }
+
+  private void setTune(String node, String name, String value) {
+    mosey.run("tune", "--node", urls.get(node), "--set", name + "=" + value).ok();
+    NODES.forEach(peer -> awaitTune(peer, name, value));
+  }
+
+  private void awaitTune(String node, String name, String value) {
+    mosey.await(
+        name + " on " + node,
+        () -> mosey.run("tune", "--node", urls.get(node)).out(),
+        tunes -> tunes.lines().anyMatch(line -> line.matches(name + " +" + value + " .*")));
+  }
+
+  /** Changes a tune on the upgraded node and on the next one, and checks that none is lost. */
+  private void assertTunesSpread(String upgradedNode) {
+    setTune(upgradedNode, "residency", "1" + NODES.indexOf(upgradedNode));
+    setTune(nextNode(upgradedNode), "residency", "2" + NODES.indexOf(upgradedNode));
+    NODES.forEach(node -> awaitTune(node, "differential", "0.37"));
   }
 
   private void assertHeldArrayRuns(String id) {

@@ -188,6 +188,7 @@ class JsonIT {
     check("mosctl backup " + mosey.folder().resolve("backup") + " alpha");
     checkFailure("mosctl adopt /nonexistent alpha");
     checkFailure("mosctl forget beta");
+    check("mosctl wake beta");
     check("mosctl getload alpha");
     check("mosctl getspeed alpha beta");
     check("mosctl whois");

@@ -2,14 +2,12 @@ package dev.mosey.node.trial;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.testcluster.Await;
 import dev.mosey.node.testcluster.ClusterExtension;
 import dev.mosey.node.testcluster.JobRequestBuilder;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestNode;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -17,7 +15,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Tests {@code mosctl forget} for a node that is permanently gone. */
 @ExtendWith(ClusterExtension.class)
 final class ForgottenNodeIT {
-  private static final Duration TIMEOUT = Duration.ofSeconds(40);
 
   @Test
   void clusterStartsWithoutForgottenNodeAndAcceptsReplacement() throws IOException {
@@ -45,23 +42,10 @@ final class ForgottenNodeIT {
       alpha.awaitUp();
       assertThat(runJobOn(beta, alpha)).isEqualTo("done");
 
-      // gamma was down when alpha was forgotten, so the command must be repeated.
+      // gamma was down when alpha was forgotten, and learns of that from the cluster record.
       gamma.argument("--seed", beta.address()).start();
       cluster.awaitUp(3);
-      String pendingJob = alpha.jobs().submit(JobRequestBuilder.command("true").on("gamma"));
-      Await.until(
-          TIMEOUT,
-          "alpha explains why gamma rejects its jobs",
-          () ->
-              alpha
-                  .http()
-                  .get("/jobs/" + pendingJob + "/why")
-                  .text()
-                  .contains("mosctl forget alpha"),
-          () -> alpha.http().get("/jobs/" + pendingJob + "/why").text());
-      assertThat(alpha.jobs().controlNode("alpha", "forget").path("message").asText())
-          .contains("gamma");
-      assertThat(alpha.jobs().awaitFinished(pendingJob).path("state").asText()).isEqualTo("done");
+      assertThat(runJobOn(gamma, alpha)).isEqualTo("done");
     }
   }
 

@@ -221,6 +221,7 @@ class JsonIT {
     check("mosim curve bag --values 0,1 --tasks 20 --seeds 2");
     check("mosim paper opportunity-cost --scenarios 1");
     check("mosim protocol --seeds 2");
+    check("mosim membership --seeds 2");
     checkFailure("mosim protocol --nodes 1");
   }
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * One node's row in the record that all nodes share. Of two rows with the same name, the later
  * change wins. A node writes its own row; members write it for an older release.
  *
- * @param changedAt when the content last changed, in epoch milliseconds, or 0 for a placeholder
+ * @param changedAt when the content last changed, in epoch milliseconds, or 0 if provisional
  * @param forgottenAt when a node with this name was last forgotten, or 0
  * @param address the node's cluster address, as HOST:PORT
  * @param storeId the id of its job records; a node with the same name and another id is a different
@@ -42,7 +42,7 @@ public record NodeRecord(
   }
 
   /** Creates a row that any other row of this node supersedes. */
-  public static NodeRecord placeholder(
+  public static NodeRecord provisional(
       NodeName name,
       String address,
       @Nullable String storeId,

@@ -18,7 +18,7 @@ class ClusterRecordTest {
   private static final NodeName GAMMA = NodeName.of("gamma");
 
   private static NodeRecord row(NodeName name, String storeId, String... users) {
-    return NodeRecord.placeholder(name, name + ":1", storeId, null, false, Resources.NONE)
+    return NodeRecord.provisional(name, name + ":1", storeId, null, false, Resources.NONE)
         .withReports(List.of(users), null);
   }
 

@@ -51,7 +51,7 @@ final class LegacyRecordFiles {
 
   /** Dates the row to the last contact, so that the node that saw the peer last is believed. */
   static NodeRecord toRow(Hello.AbsentNode node) {
-    return NodeRecord.placeholder(
+    return NodeRecord.provisional(
             node.name(),
             node.address(),
             node.storeId(),

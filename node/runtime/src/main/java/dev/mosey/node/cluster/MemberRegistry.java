@@ -180,7 +180,7 @@ final class MemberRegistry {
   }
 
   private static NodeRecord rowOf(NodeName name, Member member, String hostName) {
-    return NodeRecord.placeholder(
+    return NodeRecord.provisional(
         name,
         addressOf(member),
         PekkoConfig.parseStoreId(member.getRoles()),
@@ -375,7 +375,7 @@ final class MemberRegistry {
     Hello hello = received.hello();
     if (!name.equals(nameAt(received.address()))) {
       NodeRecord row =
-          NodeRecord.placeholder(
+          NodeRecord.provisional(
               name,
               received.address(),
               hello.books().storeId(),

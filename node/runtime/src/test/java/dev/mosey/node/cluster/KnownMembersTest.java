@@ -51,7 +51,7 @@ class KnownMembersTest {
   }
 
   private void recordHostOnlyBeta(Resources resources) {
-    NodeRecord row = NodeRecord.placeholder(BETA, BETA_ADDRESS, "old", null, true, resources);
+    NodeRecord row = NodeRecord.provisional(BETA, BETA_ADDRESS, "old", null, true, resources);
     open().update(record -> record.withNode(row, 5));
   }
 

@@ -1,4 +1,4 @@
-# Builds mosd-keeper, mosd-session, mosd-view, mosd-step, mosd-pmix, mosd-spread, mosd-live, mosd-guard and mosd-receiver.so: `make OUT=DIR` (default: target).
+# Builds mosd-keeper, mosd-session, mosd-view, mosd-lane, mosd-step, mosd-pmix, mosd-spread, mosd-live, mosd-guard and mosd-receiver.so: `make OUT=DIR` (default: target).
 # Links statically if a static C library is installed, and dynamically otherwise.
 CC ?= cc
 CFLAGS ?= -O2
@@ -8,9 +8,9 @@ $(if $(word 2,$(OUT)),$(error cannot build into '$(OUT)'; choose a directory wit
 WARNINGS = -std=gnu11 -Wall -Wextra
 STATIC := $(shell echo 'int main(void) { return 0; }' | $(CC) -static -x c - -o /dev/null 2>/dev/null && echo -static)
 SOURCES = $(wildcard src/*.c)
-LIVE = $(filter-out live/guard.c live/receiver.c,$(wildcard live/*.c)) view/ssh_config.c view/temporary.c
+LIVE = $(filter-out live/guard.c live/receiver.c,$(wildcard live/*.c)) view/ssh_config.c view/temporary.c lane/lane.c lane/traces.c
 # Live migration and mosd-spread manipulate CPU registers and support only x86-64.
-PROGRAMS = mosd-keeper mosd-session mosd-view mosd-step mosd-pmix $(if $(findstring x86_64,$(shell $(CC) -dumpmachine)),mosd-live mosd-guard mosd-receiver.so mosd-spread)
+PROGRAMS = mosd-keeper mosd-session mosd-view mosd-lane mosd-step mosd-pmix $(if $(findstring x86_64,$(shell $(CC) -dumpmachine)),mosd-live mosd-guard mosd-receiver.so mosd-spread)
 
 # Keeps the dynamically linked programs loadable on glibc 2.17, where libdl and libpthread must precede libc.
 HAS_GLIBC := $(shell getconf GNU_LIBC_VERSION 2>/dev/null)
@@ -39,6 +39,10 @@ $(OUT)/mosd-session: $(SESSION) old-glibc.c $(wildcard src/*.h) $(SETTINGS)
 $(OUT)/mosd-view: $(wildcard view/*) $(SETTINGS)
 	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(wildcard view/*.c)
 
+LANE = $(wildcard lane/*.c) $(addprefix live/,commands.c limits.c replies.c stand_in.c util.c) view/temporary.c
+$(OUT)/mosd-lane: $(LANE) $(wildcard live/*.h) lane/lane.h view/view.h view/command.h src/task_pid.h $(SETTINGS)
+	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(LANE)
+
 STEP = $(filter-out step/mosd-pmix.c,$(wildcard step/*.c)) src/tree.c
 $(OUT)/mosd-step: $(STEP) step/step.h view/command.h src/keeper.h src/kill_stopped.h $(SETTINGS)
 	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(STEP)
@@ -52,12 +56,12 @@ $(OUT)/mosd-pmix: $(PMIX) old-glibc.c step/step.h $(SETTINGS)
 $(OUT)/mosd-spread: $(wildcard spread/*) old-glibc.c $(SETTINGS)
 	$(CC) $(CFLAGS) $(WARNINGS) $(SANITIZE) -o $@ $(wildcard spread/*.c) $(OLD_GLIBC) -ldl -pthread
 
-$(OUT)/mosd-live: $(LIVE) $(wildcard live/*.h) view/view.h view/command.h src/kill_stopped.h src/task_pid.h $(SETTINGS)
+$(OUT)/mosd-live: $(LIVE) $(wildcard live/*.h) lane/lane.h view/view.h view/command.h src/kill_stopped.h src/task_pid.h $(SETTINGS)
 	$(CC) $(CFLAGS) $(WARNINGS) $(STATIC) $(SANITIZE) -o $@ $(LIVE)
 
 # Built without a C library, because every checkpoint image contains a copy.
 $(OUT)/mosd-guard: live/guard.c src/task_pid.h $(SETTINGS)
-	$(CC) $(CFLAGS) $(WARNINGS) -static -nostdlib -nostartfiles -ffreestanding -fno-stack-protector -fno-asynchronous-unwind-tables -Wl,--build-id -s -o $@ live/guard.c
+	$(CC) $(CFLAGS) $(WARNINGS) -static -nostdlib -nostartfiles -ffreestanding -fno-stack-protector -fno-asynchronous-unwind-tables -Wl,--build-id,-z,noseparate-code -s -o $@ live/guard.c
 
 # Never sanitized, because CRIU loads it.
 $(OUT)/mosd-receiver.so: live/receiver.c live/transfer.h $(SETTINGS)

@@ -37,10 +37,14 @@ static struct {
   struct identity host_tmp;
 } earlier;
 
-void copies_set_up(void) {
-  struct stat file;
+void copies_mark_arrival(void) {
   arrived_ns = now_ns(CLOCK_REALTIME_COARSE);
   arrived_boottime_ns = now_ns(CLOCK_BOOTTIME);
+}
+
+void copies_set_up(void) {
+  struct stat file;
+  copies_mark_arrival();
   if (lstat(TMP_DIR, &file) == 0) host_tmp = identity_of(TMP_DIR, &file);
 }
 

@@ -19,6 +19,13 @@ static long raw_syscall(long number, long a, long b, long c, long d) {
   return result;
 }
 
+/* vfork(2) saves a copy of the address space. The child must not return from a function that the parent is in. */
+__attribute__((always_inline)) static inline long share_memory_until_exec(void) {
+  long result;
+  __asm__ volatile("syscall" : "=a"(result) : "a"((long)__NR_vfork) : "rcx", "r11", "memory");
+  return result;
+}
+
 static void set_signal_mask(unsigned long signals) { raw_syscall(__NR_rt_sigprocmask, SIG_SETMASK, (long)&signals, 0, sizeof signals); }
 
 static _Noreturn void exit_group(int status) {
@@ -26,7 +33,7 @@ static _Noreturn void exit_group(int status) {
 }
 
 /* A script without "#!" is run by the shell, as in execvp(3). */
-static _Noreturn void exec_program(int error_fd, char **argv, char **envp) {
+__attribute__((noinline)) static _Noreturn void exec_program(int error_fd, char **argv, char **envp) {
   raw_syscall(__NR_setsid, 0, 0, 0, 0);
   raw_syscall(__NR_prctl, PR_SET_PDEATHSIG, SIGKILL, 0, 0);
   raw_syscall(__NR_fcntl, error_fd, F_SETFD, FD_CLOEXEC, 0);
@@ -58,11 +65,12 @@ __attribute__((used)) static _Noreturn void guard(long *stack) {
   for (char *digit = argv[1]; *digit; digit++) error_fd = error_fd * 10 + *digit - '0';
   raw_syscall(__NR_prctl, PR_SET_CHILD_SUBREAPER, 1, 0, 0);
   set_signal_mask(~0ul); /* signals sent to the whole tree are meant for the program */
-  long program = raw_syscall(__NR_fork, 0, 0, 0, 0);
+  char *arguments_start = argv[1], *arguments_end = argv[argc - 1];
+  while (*arguments_end) arguments_end++;
+  long program = share_memory_until_exec();
   if (program == 0) exec_program(error_fd, argv + 2, envp);
   /* "pgrep -f" must not find the program twice. */
-  for (long i = 1; i < argc; i++)
-    for (volatile char *byte = argv[i]; *byte; byte++) *byte = 0;
+  for (volatile char *byte = arguments_start; byte < arguments_end; byte++) *byte = 0;
   for (int fd = 0; fd <= error_fd; fd++) raw_syscall(__NR_close, fd, 0, 0, 0); /* the guard must not keep the program's pipes open */
   int status = 127 << 8;
   long reaped = 0;

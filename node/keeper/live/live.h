@@ -38,6 +38,8 @@ struct options {
   uid_t host_user;         /* the user ID outside that namespace, which a restored job may not have */
   LIST(const char *) portable_directories; /* files below these do not tie the job to this machine */
   LIST(const char *) node_directories;     /* the node changes these itself, so they are not searched for changes */
+  char *lane_title;           /* NULL unless this is a lane */
+  const char *lane_directory;
   char **argv;
 };
 
@@ -61,8 +63,14 @@ _Noreturn void supervisor_run(const struct options *options, int outer_fd);
 
 int probe(const struct options *options);
 
+/* stand_in.c */
+
 /* Searches like execvp(3), and fills path (PATH_MAX bytes). Returns 0 or the most informative errno. */
 int find_program(const char *name, char *path);
+void set_autogroup_nice(pid_t program);
+_Noreturn void exit_with_status(int status);
+/* Replaces the arguments with copies, and erases the originals. */
+void hide_arguments(char **arguments);
 
 /* replies.c: lines sent to the daemon */
 
@@ -210,6 +218,8 @@ const char *describe_files(const char *first, size_t count);
 
 /* Runs before a plain job starts or is restored. */
 const char *segments_prepare(void);
+/* Lists the segments that are older than the job. */
+void segments_list_older(void);
 void segments_find(const struct snapshot *snapshot);
 const char *segments_obstacle(const struct snapshot *snapshot);
 /* Adds the segments to the leftovers, once an image has them. */

@@ -163,6 +163,8 @@ bool scratch_has_changes(void);
 
 /* Runs before the job's directories are mounted. */
 void copies_set_up(void);
+/* Files that change from now on may be the job's. */
+void copies_mark_arrival(void);
 /* Examines the host's disks, and adds the scratch files to the image. */
 const char *copies_save(const char *image, const struct snapshot *snapshot, bool kills_job);
 /* Whether earlier releases could not restore the private directories of the image that is being saved. */

@@ -4,7 +4,8 @@
  *   warden -- mosd-live -- supervisor -- guard -- PROGRAM -- descendants
  *                          \___________ private namespaces ____________/
  *
- * mosd-live [-c CRIU] [-g GUARD] [-t PRIVATE_DIR] [-m EXPORT] [-x DIR]... [-o DIR]... [-n NODE] [-l LIST] [-s] [-h] [-r SOCKET] IMAGES PROGRAM ARGUMENT...
+ * mosd-live [-c CRIU] [-g GUARD] [-t PRIVATE_DIR] [-m EXPORT] [-x DIR]... [-o DIR]... [-n NODE] [-l LIST] [-s] [-h] [-r SOCKET]
+ *           [-a TITLE -b DIRECTORY] IMAGES PROGRAM ARGUMENT...
  * mosd-live [-c CRIU] [-g GUARD] [-w MILLISECONDS] -p
  * mosd-live -l LIST -k|-d
  *
@@ -19,6 +20,7 @@
  *   -s  the working directory is known to be shared between nodes
  *   -h  keep the restored job stopped until the command "resume", because it still exists on another node
  *   -r  receive the job's memory from this socket, and expect its image only with the command "restore" (see direct.h)
+ *   -a, -b  run a lane (see ../lane/lane.c), whose promoted task becomes the job
  *   -p  test whether live migration works on this node, and print the result
  *   -w  the timeout for each step of that test
  *
@@ -32,8 +34,10 @@
  *   plain REASON  the job runs, but cannot be migrated
  *   lost REASON   the job cannot be set up or restored on this node
  *   stale REASON  the image cannot be restored on any node
+ *   peak BYTES    the peak memory of a promoted task, just before the exit
  */
 #define _GNU_SOURCE
+#include "../lane/lane.h"
 #include "../view/view.h"
 #include "live.h"
 
@@ -80,7 +84,7 @@ static bool map_ids(pid_t pid, uid_t job_user, gid_t job_group) {
 static bool is_restore(const struct options *options) { return options->memory_socket || image_exists(options->source); }
 
 static _Noreturn void run_unmovable(const struct options *options, const sigset_t *mask, const char *reason) {
-  if (is_restore(options)) {
+  if (is_restore(options) || options->lane_title) {
     reply("lost %s", reason);
     _exit(STATUS_FAILED);
   }
@@ -93,18 +97,6 @@ static _Noreturn void run_unmovable(const struct options *options, const sigset_
   execvp(options->argv[0], options->argv);
   reply("refused %d", errno);
   _exit(127);
-}
-
-static _Noreturn void exit_with_status(int status) {
-  if (!WIFSIGNALED(status)) _exit(WEXITSTATUS(status));
-  struct rlimit zero_limit = {0, 0};
-  sigset_t all;
-  sigfillset(&all);
-  setrlimit(RLIMIT_CORE, &zero_limit);
-  signal(WTERMSIG(status), SIG_DFL);
-  sigprocmask(SIG_UNBLOCK, &all, NULL);
-  raise(WTERMSIG(status));
-  _exit(128 + WTERMSIG(status));
 }
 
 /* The daemon releases the leftovers in the other cases, in which there may be something to report or to wait for. */
@@ -138,15 +130,6 @@ static _Noreturn void relay_signals(pid_t supervisor, int supervisor_fd, const s
   }
 }
 
-/* Otherwise "pgrep -f" and "pkill -f" would take this process and the supervisor for copies of the job's program. */
-static void hide_arguments(char **arguments) {
-  for (; *arguments; arguments++) {
-    char *shown = *arguments;
-    *arguments = duplicate(shown);
-    memset(shown, 0, strlen(shown));
-  }
-}
-
 static bool create_task_directory(void) {
   char path[] = TASK_DIR_PREFIX "XXXXXX";
   if (!mkdtemp(path)) return false;
@@ -177,7 +160,9 @@ int main(int count, char **arguments) {
   syscall(SYS_close_range, REPLY_FD + 1, ~0u, 0); /* leaked descriptors could not be checkpointed */
   layout_set(SANDBOX, NULL);
   limits_lift();
-  for (int option; (option = getopt(count, arguments, "+c:g:t:m:w:x:o:n:l:r:kdpsh")) > 0;) {
+  for (int option; (option = getopt(count, arguments, "+a:b:c:g:t:m:w:x:o:n:l:r:kdpsh")) > 0;) {
+    if (option == 'a') options.lane_title = optarg;
+    if (option == 'b') options.lane_directory = optarg;
     if (option == 'c') options.criu = optarg;
     if (option == 'g') options.guard = optarg;
     if (option == 't') options.private_dir = optarg;
@@ -248,6 +233,7 @@ int main(int count, char **arguments) {
     run_unmovable(&options, &old_mask, reason);
   }
   close(sockets[1]);
+  if (options.lane_title) lane_drop_output();
   arrival_disconnect();
   leftovers_unlock(); /* the supervisor has inherited the locks */
   if (write(start_pipe[1], "", 1) != 1) _exit(STATUS_FAILED);

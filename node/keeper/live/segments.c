@@ -20,7 +20,8 @@ struct saved_segment {
 static LIST(ino_t) older_inodes; /* A tmpfs has no creation times before Linux 5.18. */
 static LIST(struct saved_segment) saved;
 
-static void list_older_entries(void) {
+void segments_list_older(void) {
+  CLEAR(older_inodes);
   DIR *entries = opendir(SHM_DIR);
   for (struct dirent *entry; entries && (entry = readdir(entries));) *APPEND(older_inodes) = entry->d_ino;
   if (entries) closedir(entries);
@@ -107,6 +108,6 @@ const char *segments_prepare(void) {
     if (is_file_in_use(segment->path)) return format("cannot restore the job's shared memory, because another program now uses %s", segment->path);
   }
   EACH(segment, saved) remove_tree(segment->path);
-  list_older_entries();
+  segments_list_older();
   return NULL;
 }

@@ -33,6 +33,7 @@
  * If save or keep is refused, the reply is "unable REASON" and the job continues unaffected.
  */
 #define _GNU_SOURCE
+#include "../lane/lane.h"
 #include "../src/kill_stopped.h"
 #include "../src/task_pid.h"
 #include "local_files.h"
@@ -86,32 +87,6 @@ static _Noreturn void report_and_exit(int exit_code) {
 
 /* ---- starting the job ---- */
 
-static int check_program(const char *path) {
-  struct stat file;
-  if (stat(path, &file) < 0) return errno;
-  return S_ISREG(file.st_mode) && access(path, X_OK) == 0 ? 0 : EACCES;
-}
-
-int find_program(const char *name, char *path) {
-  if (strchr(name, '/')) {
-    snprintf(path, PATH_MAX, "%s", name);
-    return check_program(path);
-  }
-  int error = ENOENT;
-  const char *path_entry = getenv("PATH");
-  if (!path_entry) path_entry = "/usr/local/bin:/usr/bin:/bin";
-  while (*name) {
-    size_t size = strcspn(path_entry, ":");
-    snprintf(path, PATH_MAX, "%.*s%s%s", (int)size, path_entry, size ? "/" : "", name);
-    int result = check_program(path);
-    if (result == 0) return 0;
-    if (result == EACCES) error = EACCES;
-    if (!path_entry[size]) break;
-    path_entry += size + 1;
-  }
-  return error;
-}
-
 /* Translates a host path inside the job's private directory to its node-independent path under layout.private_dir. */
 static char *translate_path(char *path) {
   size_t size = options->private_dir ? strlen(options->private_dir) : 0;
@@ -161,6 +136,32 @@ static int start_job(void) {
   while (read(error_pipe[0], &error, sizeof error) < 0 && errno == EINTR) continue;
   close(error_pipe[0]);
   return guard_pid < 0 ? EAGAIN : error;
+}
+
+static void prepare_lane_task(char **argv) {
+  for (; *argv; argv++) *argv = translate_path(*argv);
+  started_ns = now_ns(CLOCK_REALTIME_COARSE);
+  copies_mark_arrival();
+  if (layout.kind == PLAIN) segments_list_older();
+}
+
+/* The watches are armed only once. An earlier task's use of a directory makes a checkpoint examine it, which is safe. */
+static struct lane_task run_lane(void) {
+  if (!copy_file(options->guard, layout.guard)) return (struct lane_task){0};
+  use_private_dir();
+  for (char **argument = options->argv; *argument; argument++) *argument = translate_path(*argument);
+  if (has_pid_namespace()) unsetenv("MOSEY_FENCE");
+  traces_watch(layout.kind == SANDBOX ? layout.root : layout.task_dir, layout.criu_cache);
+  watches_arm();
+  return lane_run(&(struct lane){.title = options->lane_title,
+                                 .directory = options->lane_directory,
+                                 .export = options->export,
+                                 .guard = layout.guard,
+                                 .argv = options->argv,
+                                 .streams = streams,
+                                 .wake_fd = outer_fd,
+                                 .before_task = prepare_lane_task,
+                                 .temporary = getenv("MOSEY_TMPDIR")});
 }
 
 /* ---- commands ---- */
@@ -373,18 +374,9 @@ static void forward_signal(void) {
   if (size == sizeof message && message.type == FORWARD_SIGNAL) signal_program(message.value);
 }
 
-/* A process's nice value counts only within its session's autogroup. The group's value counts against the daemon. */
-static void set_autogroup_nice(void) {
-  char path[64], value[16];
-  int nice = getpriority(PRIO_PROCESS, 0);
-  snprintf(path, sizeof path, "/proc/%d/autogroup", program_of(guard_pid));
-  snprintf(value, sizeof value, "%d", nice);
-  if (nice > 0) write_text(path, value);
-}
-
 static bool has_children(void) {
   pid_t reaped;
-  while ((reaped = waitpid(-1, NULL, WNOHANG)) > 0) continue;
+  while ((reaped = lane_reap(NULL)) > 0) continue;
   return reaped == 0;
 }
 
@@ -412,6 +404,7 @@ static _Noreturn void finish(int status) {
     status = STATUS_FAILED << 8;
   }
   namespace_finish(options);
+  lane_report_peak();
   prctl(PR_SET_PDEATHSIG, 0);
   bool leaves_processes = layout.kind != SANDBOX && has_children() && (!lingers || each_process(is_left_behind));
   report((struct message){leaves_processes ? PROGRAM_EXITED : JOB_EXITED, status});
@@ -422,7 +415,7 @@ static _Noreturn void finish(int status) {
 static void reap(void) {
   int status;
   pid_t pid;
-  while ((pid = waitpid(-1, &status, WNOHANG)) > 0)
+  while ((pid = lane_reap(&status)) > 0)
     if (pid == guard_pid) finish(status);
 }
 
@@ -460,12 +453,21 @@ _Noreturn void supervisor_run(const struct options *job_options, int socket_fd) 
   if (!reason && !is_restore && has_pid_namespace()) reason = pids_continue_after(0);
   int error = 0;
   if (!reason && is_restore) reason = restore_job(&image);
-  if (!reason && !is_restore) error = start_job();
+  struct lane_task promoted = {0};
+  if (!reason && options->lane_title) {
+    promoted = run_lane();
+    if (!promoted.pid) report_and_exit(0);
+    guard_pid = promoted.pid;
+    error = lane_await_exec(&promoted);
+  } else if (!reason && !is_restore) {
+    error = start_job();
+  }
   if (error) reply("refused %d", error);
   if (reason) reply(image.is_stale ? "stale %s" : "lost %s", reason);
   if (error || reason) report_and_exit(STATUS_FAILED);
   reply("up");
-  set_autogroup_nice();
+  if (promoted.has_exited) finish(promoted.status);
+  set_autogroup_nice(program_of(guard_pid));
   for (int i = 0; i < 3; i++) close(i);
   handle_commands(); /* await_resume may have read ahead */
 

@@ -175,14 +175,18 @@ public final class WaitCommand {
       long failedCount = job.failedTaskCount();
       long cancelledCount = job.count("cancelled");
       String arrayReason = job.state().equals("done") ? null : job.json().text(JobKey.REASON);
+      boolean hasOwnReason = arrayReason != null && !arrayReason.equals(job.state());
       return line
           + (failedCount == 0
               ? ""
               : ": " + failedCount + " of " + job.taskCount() + " tasks failed")
           + (cancelledCount == 0
               ? ""
-              : (failedCount == 0 ? ": " : ", ") + cancelledCount + " cancelled")
-          + (arrayReason == null ? "" : " (" + arrayReason + ")");
+              : (failedCount == 0
+                      ? ": " + cancelledCount + " of " + job.taskCount() + " tasks"
+                      : ", " + cancelledCount)
+                  + " cancelled")
+          + (hasOwnReason ? " (" + arrayReason + ")" : "");
     }
     if (job.state().equals("done")) {
       return line;

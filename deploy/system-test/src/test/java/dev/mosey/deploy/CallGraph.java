@@ -26,7 +26,8 @@ final class CallGraph {
       Pattern.compile(
           "java\\.util\\.concurrent\\.\\w+\\.(execute|submit|schedule\\w*|\\w+Async)\\(.*"
               + "|java\\.lang\\.Thread.*Runnable.*"
-              + "|dev\\.mosey\\..*(readAfterWrites|prepareInBackground)\\(.*");
+              + "|dev\\.mosey\\..*(readAfterWrites|prepareInBackground)\\(.*"
+              + "|dev\\.mosey\\..*DirectorySize\\.<init>\\(.*");
 
   private CallGraph() {}
 

@@ -11,6 +11,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -132,6 +133,18 @@ class RunAsIT {
             String.join(
                 "\n", ANN, group, home(ANN).toString(), "0027", "0", home(ANN) + " " + ANN + "\n"));
     assertThat(outputAs(BOB, "mosrun id -un")).isEqualTo(BOB + "\n");
+  }
+
+  @Test
+  void shortTasksShareLanesOfTheirOwnUser() {
+    String submit =
+        "mosq submit --wait -o quiet --move never -a 1-200 -- sh -c 'echo $(id -un) $PPID $(cat"
+            + " /proc/$PPID/comm) >/dev/stdout'";
+    List<String> lines = outputAs(ANN, "mosq logs $(" + submit + ")").lines().toList();
+
+    assertThat(lines).hasSize(200).allMatch(line -> line.startsWith(ANN + " "));
+    assertThat(lines.stream().filter(line -> line.endsWith(" mosd-lane")).toList()).isNotEmpty();
+    assertThat(new HashSet<>(lines)).hasSizeLessThan(100);
   }
 
   @Test

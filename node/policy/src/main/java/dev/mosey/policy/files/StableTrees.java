@@ -36,6 +36,12 @@ public final class StableTrees {
   /** Null unless packages are stable. */
   private String workingDirectory;
 
+  /** Adds the declarations of another task. */
+  public void copyFrom(StableTrees other) {
+    declared.addAll(other.declared);
+    includePackages(other.workingDirectory);
+  }
+
   /** Makes a directory stable, with everything below it. */
   public void declare(String path) {
     declared.add(path);

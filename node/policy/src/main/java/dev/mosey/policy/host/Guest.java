@@ -193,6 +193,11 @@ public record Guest(
      * starts soon.
      */
     QUEUED,
+    /**
+     * Handed to a lane, where it may be waiting, running or finished; see {@code Batches}. Uses no
+     * capacity.
+     */
+    BATCHED,
     /** Waiting for a lease, its image, or the exit of an older attempt's workload. */
     PREPARING,
     /** The workload has been asked to start. */
@@ -244,7 +249,7 @@ public record Guest(
 
     /** True if a guest in this phase occupies a slot and resources. */
     public boolean usesCapacity() {
-      return !isTerminal() && this != DRAINING && this != QUEUED;
+      return !isTerminal() && this != DRAINING && this != QUEUED && this != BATCHED;
     }
   }
 

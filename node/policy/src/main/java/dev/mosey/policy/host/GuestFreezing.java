@@ -127,7 +127,7 @@ final class GuestFreezing {
       }
       // A starting workload cannot pause, and only the home resolves a commit request. The order
       // will be repeated.
-      case STARTING, ASKING -> {}
+      case BATCHED, STARTING, ASKING -> {}
       case FROZEN, STOPPING, DRAINING, ENDED, LEFT, REFUSED -> {}
     }
   }

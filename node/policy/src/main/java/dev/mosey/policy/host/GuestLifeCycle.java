@@ -12,9 +12,12 @@ final class GuestLifeCycle {
   static Set<Phase> successors(Phase phase) {
     return switch (phase) {
       case null -> EnumSet.of(Phase.QUEUED, Phase.PREPARING, Phase.REFUSED);
-      case QUEUED -> EnumSet.of(Phase.PREPARING, Phase.REFUSED, Phase.LEFT);
+      case QUEUED ->
+          EnumSet.of(Phase.PREPARING, Phase.STARTING, Phase.BATCHED, Phase.REFUSED, Phase.LEFT);
       case PREPARING -> EnumSet.of(Phase.STARTING, Phase.REFUSED, Phase.LEFT);
-      case STARTING, ASKING, FROZEN -> endOr(Phase.RUNNING);
+      case BATCHED -> endOr(Phase.QUEUED, Phase.RUNNING);
+      case STARTING -> endOr(Phase.BATCHED, Phase.RUNNING);
+      case ASKING, FROZEN -> endOr(Phase.RUNNING);
       case RUNNING -> endOr(Phase.OFFERING, Phase.PAUSING);
       case OFFERING -> endOr(Phase.RUNNING, Phase.PAUSING);
       case PAUSING -> endOr(Phase.RUNNING, Phase.PACKED, Phase.PARKED, Phase.FROZEN);

@@ -52,6 +52,7 @@ final class GuestTable {
 
   final BlockedGuests blocked = new BlockedGuests();
   final FailureStreak failures = new FailureStreak();
+  final LaneHistory lanes = new LaneHistory();
   final GpuOccupancy gpus = new GpuOccupancy();
 
   /** Guests that were accepted before a slot was free. */
@@ -88,6 +89,7 @@ final class GuestTable {
   private final LinkedHashMap<String, Set<ProcessId>> tasksByRequestId = new LinkedHashMap<>();
   private Resources allocatedResources = Resources.NONE;
   private int usedSlots;
+  private int batchedCount;
 
   /** True if the host accepts at least its own node's tasks. */
   boolean isOpen() {
@@ -127,6 +129,7 @@ final class GuestTable {
     copy.blocked.copyFrom(blocked);
     copy.failures.copyFrom(failures);
     copy.gpus.copyFrom(gpus);
+    copy.lanes.copyFrom(lanes);
     copy.unreachableHomes.addAll(unreachableHomes);
     copy.extensionLog = extensionLog == null ? null : extensionLog.copy();
     copy.isOwnerActive = isOwnerActive;
@@ -146,6 +149,7 @@ final class GuestTable {
         (requestId, tasks) -> copy.tasksByRequestId.put(requestId, new HashSet<>(tasks)));
     copy.allocatedResources = allocatedResources;
     copy.usedSlots = usedSlots;
+    copy.batchedCount = batchedCount;
     return copy;
   }
 
@@ -240,6 +244,7 @@ final class GuestTable {
     NavigableMap<Integer, Guest> byIncarnation =
         guests.computeIfAbsent(guest.id(), id -> new TreeMap<>());
     Guest previous = byIncarnation.put(guest.incarnation(), guest);
+    batchedCount += countIfBatched(guest) - countIfBatched(previous);
     // The request of an attempt never changes.
     boolean usedCapacity = previous != null && previous.phase().usesCapacity();
     if (usedCapacity != guest.phase().usesCapacity()) {
@@ -248,6 +253,29 @@ final class GuestTable {
         onSlotReleased(guest.id());
       }
     }
+  }
+
+  private static int countIfBatched(Guest guest) {
+    return guest != null && guest.phase() == Guest.Phase.BATCHED ? 1 : 0;
+  }
+
+  int batchedCount() {
+    return batchedCount;
+  }
+
+  /** True if guests wait for a slot, or for their turn in a lane. */
+  boolean hasBacklog() {
+    return batchedCount > 0 || !prefetchQueue.isEmpty();
+  }
+
+  /** True if another attempt of the task may still be running here. */
+  boolean hasOtherWorkload(Guest guest) {
+    for (Guest other : guests(guest.id())) {
+      if (other.incarnation() != guest.incarnation() && other.bodyThere()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   void remove(Guest guest) {

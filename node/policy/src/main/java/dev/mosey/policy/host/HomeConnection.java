@@ -13,6 +13,7 @@ final class HomeConnection {
   private long ordersSeq;
   private long reportSeq;
   private boolean hasReported;
+  private boolean hasOmittedGuests;
   private long lastReportMillis;
   private long lastGuestMillis;
   private final TreeMap<Long, Long> reportSendTimes = new TreeMap<>();
@@ -26,6 +27,7 @@ final class HomeConnection {
     copy.ordersSeq = ordersSeq;
     copy.reportSeq = reportSeq;
     copy.hasReported = hasReported;
+    copy.hasOmittedGuests = hasOmittedGuests;
     copy.lastReportMillis = lastReportMillis;
     copy.lastGuestMillis = lastGuestMillis;
     copy.reportSendTimes.putAll(reportSendTimes);
@@ -93,6 +95,15 @@ final class HomeConnection {
     hasReported = true;
     lastReportMillis = bootMillis;
     return reportSeq;
+  }
+
+  /** True if the last report had no space for some finished guests. */
+  boolean hasOmittedGuests() {
+    return hasOmittedGuests;
+  }
+
+  void setHasOmittedGuests(boolean hasOmitted) {
+    hasOmittedGuests = hasOmitted;
   }
 
   void recordGuestActivity(long bootMillis) {

@@ -64,6 +64,13 @@ public sealed interface HostEffect {
    */
   record StageWorkload(IncomingMigration migration) implements HostEffect {}
 
+  /**
+   * Runs short tasks of one array in a lane, in order, and only while all their leases are valid.
+   * {@link HostInput.BatchStopped} follows. Until then, an effect for one of the tasks, other than
+   * {@link SetLease}, stops the batch, and applies if that task is running.
+   */
+  record StartBatch(List<StartWorkload> tasks) implements HostEffect {}
+
   /** Pauses the workload at a safe point. The result is {@link HostInput.WorkloadPaused}. */
   record PauseWorkload(ProcessId id, int incarnation) implements HostEffect {}
 

@@ -21,6 +21,7 @@ import dev.mosey.protocol.wire.RoomWish;
 import dev.mosey.protocol.wire.TakeImage;
 import dev.mosey.protocol.wire.WitnessReply;
 import dev.mosey.protocol.wire.WitnessRequest;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
@@ -70,6 +71,27 @@ public sealed interface HostInput {
 
   /** The workload has started. */
   record WorkloadStarted(ProcessId id, int incarnation, long epochMillis) implements HostInput {}
+
+  /**
+   * A lane has stopped working on a batch. The tasks that are not named here have run: {@link
+   * BatchExited}, {@link WorkloadLost} or {@link WorkloadStarted} follows for each.
+   *
+   * @param promoted the task that has taken the lane over, or null
+   * @param unstarted the tasks that certainly have not run, in order
+   * @param hasFailed true if the lane has ended without being asked to
+   */
+  record BatchStopped(
+      HostEffect.StartWorkload first,
+      WorkloadStarted promoted,
+      List<HostEffect.StartWorkload> unstarted,
+      boolean hasFailed)
+      implements HostInput {}
+
+  /** Tasks have exited in a lane, and their writes have reached the home. */
+  record BatchExited(List<LaneExit> tasks) implements HostInput {}
+
+  /** The whole run of a task in a lane. */
+  record LaneExit(long startedAtMillis, long cpuMillis, long peakRssBytes, WorkloadExited exit) {}
 
   /** The workload failed to start and left no processes behind. */
   record WorkloadStartFailed(ProcessId id, int incarnation, RefusalCode code, String reason)

@@ -123,6 +123,8 @@ public final class HostMachine {
           new GuestMigrations(transition).onNodeUnreachable(node);
       case HostInput.WorkloadStarted e -> new WorkloadEventHandler(transition).onStarted(e);
       case HostInput.WorkloadStartFailed e -> new WorkloadEventHandler(transition).onStartFailed(e);
+      case HostInput.BatchStopped e -> new Batches(transition).onStopped(e);
+      case HostInput.BatchExited e -> new Batches(transition).onExited(e);
       case HostInput.WorkloadStaged e -> new GuestMigrations(transition).onStaged(e);
       case HostInput.LeaseConfirmed e -> new WorkloadEventHandler(transition).onLeaseConfirmed(e);
       case HostInput.WorkloadDumped e -> new GuestMigrations(transition).onImageWritten(e);
@@ -245,9 +247,7 @@ public final class HostMachine {
 
   /** Returns how many more guests the host will prefetch beyond its slots. */
   public int freePrefetchSlots() {
-    return table.isOpen()
-        ? table.prefetchQueue.remainingCapacity(table.capacity, table.settings)
-        : 0;
+    return table.isOpen() ? table.prefetchQueue.remainingCapacity(table) : 0;
   }
 
   /**

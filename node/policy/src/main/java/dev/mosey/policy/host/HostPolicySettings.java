@@ -16,12 +16,13 @@ import dev.mosey.protocol.job.JobSpec;
  * @param checkpointMarginMillis how long before lease expiry a guest is checkpointed, if it
  *     supports that
  * @param sendTimesMax the number of report send times retained per home
- * @param reportGuestsMax the maximum number of guests per report; finished guests are omitted first
+ * @param reportGuestsMax the maximum number of finished guests per report
  * @param prefetchMillis how much work to prefetch per slot, estimated from recent run times; 0
  *     disables prefetching
  * @param prefetchMax the maximum number of prefetched guests
  * @param prefetchTimeoutMillis how long a prefetched guest waits for a slot before it returns to
  *     its home
+ * @param batchMax the maximum number of tasks that a lane gets at once; 0 disables lanes
  * @param baseAgeMillis a live migration first takes a pre-copy checkpoint if the latest image is
  *     older than this; {@link Long#MAX_VALUE} disables that checkpoint
  */
@@ -37,6 +38,7 @@ public record HostPolicySettings(
     long prefetchMillis,
     int prefetchMax,
     long prefetchTimeoutMillis,
+    int batchMax,
     long baseAgeMillis) {
   /** The defaults, which match {@code reference.conf}. */
   public static final HostPolicySettings DEFAULTS =
@@ -52,6 +54,7 @@ public record HostPolicySettings(
           /* prefetchMillis= */ 250,
           /* prefetchMax= */ 128,
           /* prefetchTimeoutMillis= */ 500,
+          /* batchMax= */ 48,
           /* baseAgeMillis= */ 10_000);
 
   /** The assumed throughput of a slow link, used to extend timeouts for large images. */

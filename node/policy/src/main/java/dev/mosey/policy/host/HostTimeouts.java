@@ -88,7 +88,16 @@ final class HostTimeouts {
           transition.tryStart(guest);
         }
       }
-      case STARTING, RUNNING, OFFERING, PAUSING, PACKED, ASKING, PARKED, FROZEN, STOPPING -> {
+      case BATCHED,
+          STARTING,
+          RUNNING,
+          OFFERING,
+          PAUSING,
+          PACKED,
+          ASKING,
+          PARKED,
+          FROZEN,
+          STOPPING -> {
         if (!isLeaseValid) {
           onLeaseExpired(guest);
         } else {
@@ -117,7 +126,7 @@ final class HostTimeouts {
   private boolean shouldAwaitHome(Guest guest) {
     boolean hasUnsavedWork =
         switch (guest.phase()) {
-          case STARTING, RUNNING, OFFERING, PAUSING, FROZEN -> guest.leaving() == null;
+          case BATCHED, STARTING, RUNNING, OFFERING, PAUSING, FROZEN -> guest.leaving() == null;
           // An image frees the slot and the memory, and survives a reboot.
           case PACKED, PARKED -> guest.checkpoint() == null;
           case QUEUED, PREPARING, ASKING, STOPPING, DRAINING, ENDED, LEFT, REFUSED -> false;

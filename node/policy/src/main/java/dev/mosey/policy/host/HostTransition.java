@@ -18,7 +18,6 @@ import dev.mosey.protocol.wire.Report.GuestState;
 import dev.mosey.protocol.wire.Report.RefusalCode;
 import dev.mosey.protocol.wire.WireMessage;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -157,10 +156,10 @@ final class HostTransition {
     if (guest.phase() != Guest.Phase.PREPARING) {
       return;
     }
-    boolean hasOtherWorkload =
-        table.guests(guest.id()).stream()
-            .anyMatch(other -> other.incarnation() != guest.incarnation() && other.bodyThere());
-    if (!guest.imageReady() || HostTimeouts.isLeaseExpiring(guest, this) || hasOtherWorkload) {
+
+    if (!guest.imageReady()
+        || HostTimeouts.isLeaseExpiring(guest, this)
+        || table.hasOtherWorkload(guest)) {
       return;
     }
     Map<String, List<String>> devices = table.freeDevices(guest.spec().resources());
@@ -289,14 +288,16 @@ final class HostTransition {
     if (!guests.isEmpty()) {
       connection.recordGuestActivity(now.bootMillis());
     }
-    boolean isPartial = guests.size() > table.settings.reportGuestsMax();
-    if (isPartial) {
-      guests =
-          guests.stream()
-              .sorted(Comparator.comparing(guest -> guest.phase().isTerminal()))
-              .limit(table.settings.reportGuestsMax())
-              .toList();
+    // Only finished guests can wait, and the home's answer makes room for them in the next report.
+    List<Report.Guest> entries = new ArrayList<>();
+    int finishedCount = 0;
+    for (Guest guest : guests) {
+      if (!guest.phase().isTerminal() || ++finishedCount <= table.settings.reportGuestsMax()) {
+        entries.add(toReportEntry(table, guest));
+      }
     }
+    boolean isPartial = entries.size() < guests.size();
+    connection.setHasOmittedGuests(isPartial);
     long seq = connection.recordReportSent(now.bootMillis(), table.settings.sendTimesMax());
     reportSlackByHome.remove(home);
     changedGuests.removeIf(guest -> guest.id().home().equals(home));
@@ -306,7 +307,7 @@ final class HostTransition {
             table.self,
             seq,
             connection.booksId(),
-            guests.stream().map(guest -> toReportEntry(table, guest)).toList(),
+            entries,
             isPartial,
             table.oldestGuestSession,
             /* machine= */ null,
@@ -351,7 +352,7 @@ final class HostTransition {
           guest.startedAtMillis(), guest.image(), /* frozen= */ true, FrozenBy.OWNER);
     }
     return switch (guest.phase()) {
-      case QUEUED, PREPARING -> new GuestState.Preparing();
+      case QUEUED, BATCHED, PREPARING -> new GuestState.Preparing();
       // A pre-copy image is meant for the target only. The home will get a newer one.
       case STARTING, RUNNING, OFFERING, PAUSING, PARKED, STOPPING ->
           new GuestState.Running(

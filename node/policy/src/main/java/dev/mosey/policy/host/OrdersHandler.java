@@ -153,7 +153,7 @@ final class OrdersHandler {
       case RUNNING, OFFERING, FROZEN, STOPPING, DRAINING -> true;
       case PAUSING, PACKED, ASKING, PARKED ->
           !table.rules.enforces(ProtocolRule.PAUSED_GUESTS_DEFER_SIGNALS);
-      case QUEUED, PREPARING, STARTING, ENDED, LEFT, REFUSED -> false;
+      case QUEUED, BATCHED, PREPARING, STARTING, ENDED, LEFT, REFUSED -> false;
     };
   }
 
@@ -238,8 +238,7 @@ final class OrdersHandler {
     } else if (!ignoresLoad(start, spec)
         && (!table.hasCapacity(spec) || !table.prefetchQueue.isEmpty())) {
       // A multi-node task would hold its other nodes while it waits here.
-      if (spec.options().layout() != null
-          || !table.prefetchQueue.canAccept(table.capacity, table.settings)) {
+      if (spec.options().layout() != null || !table.prefetchQueue.canAccept(table, spec)) {
         transition.refuse(
             builder, RefusalCode.FULL, table.self.node() + " no longer has free capacity");
         return;
@@ -259,6 +258,12 @@ final class OrdersHandler {
             || start.image().at().equals(table.self.node()));
     if (hasTransferredImage) {
       builder.startImage(incoming.image());
+    }
+    // Batches are formed from the queue, once all these orders have been applied.
+    if (!isMigration
+        && !table.failures.isActive()
+        && new Batches(transition).sizeLimit(builder.build()) > 0) {
+      builder.phase(Guest.Phase.QUEUED);
     }
     Guest guest = transition.put(builder);
     if (guest.phase() == Guest.Phase.QUEUED) {
@@ -346,7 +351,7 @@ final class OrdersHandler {
     switch (guest.phase()) {
       case QUEUED, PREPARING ->
           transition.refuse(guest.toBuilder(), RefusalCode.STOPPED, stop.why());
-      case STARTING, RUNNING, OFFERING, PAUSING, PACKED, ASKING, PARKED, FROZEN -> {
+      case BATCHED, STARTING, RUNNING, OFFERING, PAUSING, PACKED, ASKING, PARKED, FROZEN -> {
         transition.abortMigration(guest, stop.why());
         if (guest.bodyThere() && !transition.isSuspendedForHome(guest)) {
           // An attempt that has been superseded gets no grace period.
@@ -414,6 +419,9 @@ final class OrdersHandler {
     if (guest != null && guest.phase().isTerminal() && !guest.bodyThere()) {
       table.remove(guest);
       transition.markChanged();
+      if (table.connection(guest.id().home()).hasOmittedGuests()) {
+        transition.scheduleReport(guest.id().home());
+      }
       if (guest.phase() != Guest.Phase.REFUSED) {
         transition.addEffect(new HostEffect.SpoolDrop(guest.id(), guest.incarnation()));
       }

@@ -1,11 +1,14 @@
 package dev.mosey.policy.host;
 
 import dev.mosey.protocol.id.ProcessId;
+import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.wire.Report.RefusalCode;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 
 /**
  * Holds guests that were accepted before a slot was free. With very short tasks, slots would
@@ -26,7 +29,7 @@ final class PrefetchQueue {
   /** An unknown run time counts as infinite, which disables prefetching. */
   private static final double UNKNOWN = Double.POSITIVE_INFINITY;
 
-  private final Map<ProcessId, Integer> queuedGuests;
+  private final SequencedMap<ProcessId, Integer> queuedGuests;
 
   /** When each guest that has left the queue got its slot, in epoch milliseconds. */
   private final Map<ProcessId, Long> dequeuedAtMillis = new HashMap<>();
@@ -39,7 +42,7 @@ final class PrefetchQueue {
     this(new LinkedHashMap<>(), UNKNOWN);
   }
 
-  private PrefetchQueue(Map<ProcessId, Integer> queuedGuests, double meanRunTimeMillis) {
+  private PrefetchQueue(SequencedMap<ProcessId, Integer> queuedGuests, double meanRunTimeMillis) {
     this.queuedGuests = queuedGuests;
     this.meanRunTimeMillis = meanRunTimeMillis;
   }
@@ -62,7 +65,10 @@ final class PrefetchQueue {
   void recordRunTime(Guest guest, long exitEpochMillis) {
     long preparingSinceMillis =
         Math.max(guest.arrivedAtMillis(), guest.startedAtMillis() - PREPARATION_MILLIS_MAX);
-    long startEpochMillis = dequeuedAtMillis.getOrDefault(guest.id(), preparingSinceMillis);
+    long startEpochMillis =
+        guest.phase() == Guest.Phase.BATCHED
+            ? guest.startedAtMillis()
+            : dequeuedAtMillis.getOrDefault(guest.id(), preparingSinceMillis);
     lastExitEpochMillis = exitEpochMillis;
     double sampleMillis = Math.max(1, exitEpochMillis - startEpochMillis);
     meanRunTimeMillis =
@@ -80,13 +86,16 @@ final class PrefetchQueue {
     long nowMillis = transition.now.epochMillis();
     boolean isAdvancing =
         Math.abs(nowMillis - lastExitEpochMillis) < settings.prefetchMillis()
-            && queuedWorkMillis(transition.table.capacity) < settings.prefetchTimeoutMillis();
+            && queuedWorkMillis(transition.table) < settings.prefetchTimeoutMillis();
     return !isAdvancing && nowMillis - guest.arrivedAtMillis() >= settings.prefetchTimeoutMillis();
   }
 
   /** Returns how long the queued guests keep the slots busy. Not finite without an estimate. */
-  double queuedWorkMillis(Capacity capacity) {
-    return queuedGuests.size() * meanRunTimeMillis / capacity.slots();
+  double queuedWorkMillis(GuestTable table) {
+    // A running batch is half done on average.
+    return (queuedGuests.size() + table.batchedCount() / 2)
+        * meanRunTimeMillis
+        / table.capacity.slots();
   }
 
   void onSlotReleased(ProcessId id) {
@@ -99,19 +108,29 @@ final class PrefetchQueue {
   }
 
   /** Returns how many more guests the host offers to prefetch. */
-  int remainingCapacity(Capacity capacity, HostPolicySettings settings) {
-    return Math.max(0, targetSize(capacity, settings) - queuedGuests.size());
+  int remainingCapacity(GuestTable table) {
+    return Math.max(0, targetSize(table, table.batchedCount()) - queuedGuests.size());
   }
 
-  /** Allows twice the target size, which may have shrunk since the host made its offer. */
-  boolean canAccept(Capacity capacity, HostPolicySettings settings) {
-    return queuedGuests.size()
-        < Math.min(2 * targetSize(capacity, settings), settings.prefetchMax());
+  /**
+   * Allows twice the target size, which may have shrunk since the host made its offer. Guests that
+   * are about to form a batch wait here although a slot is free.
+   */
+  boolean canAccept(GuestTable table, JobSpec spec) {
+    int sizeMax =
+        Math.min(2 * targetSize(table, /* batchedCount= */ 0), table.settings.prefetchMax());
+    return queuedGuests.size() < sizeMax + (table.hasCapacity(spec) ? table.freeSlots() : 0);
   }
 
-  private int targetSize(Capacity capacity, HostPolicySettings settings) {
-    double size = capacity.slots() * settings.prefetchMillis() / meanRunTimeMillis;
-    return (int) Math.min(size, settings.prefetchMax());
+  /** Tasks in lanes count as prefetched work, so that lanes add nothing to another job's wait. */
+  private int targetSize(GuestTable table, int batchedCount) {
+    double size = table.capacity.slots() * table.settings.prefetchMillis() / meanRunTimeMillis;
+    return (int) Math.clamp(size - batchedCount, 0, table.settings.prefetchMax());
+  }
+
+  /** Takes back a guest that a lane has not started. */
+  void addFirst(Guest guest) {
+    queuedGuests.putFirst(guest.id(), guest.incarnation());
   }
 
   /** Appends a guest that was just added to the table in phase QUEUED. */
@@ -125,27 +144,53 @@ final class PrefetchQueue {
    */
   void startQueuedGuests(HostTransition transition) {
     GuestTable table = transition.table;
-    for (Iterator<Map.Entry<ProcessId, Integer>> iterator = queuedGuests.entrySet().iterator();
-        iterator.hasNext(); ) {
-      Map.Entry<ProcessId, Integer> entry = iterator.next();
-      Guest guest = table.guest(entry.getKey(), entry.getValue());
-      if (guest == null || guest.phase() != Guest.Phase.QUEUED) {
-        iterator.remove();
-      } else if (!table.admits(guest.id().home())) {
-        iterator.remove();
+    for (Guest guest = peek(table); guest != null; guest = peek(table)) {
+      if (!table.admits(guest.id().home())) {
         String reason = table.self.node() + " is not accepting guests";
         transition.refuse(guest.toBuilder(), RefusalCode.BLOCKED, reason);
       } else if (table.failures.isActive()) {
-        iterator.remove();
         transition.refuse(
             guest.toBuilder(), RefusalCode.FULL, "tasks keep failing on " + table.self.node());
       } else if (!table.hasCapacity(guest.spec())) {
         return;
       } else {
-        iterator.remove();
-        dequeuedAtMillis.put(guest.id(), transition.now.epochMillis());
-        transition.tryStart(transition.put(guest.toBuilder().phase(Guest.Phase.PREPARING)));
+        start(guest, transition);
       }
     }
+  }
+
+  private Guest peek(GuestTable table) {
+    for (; !queuedGuests.isEmpty(); queuedGuests.pollFirstEntry()) {
+      Map.Entry<ProcessId, Integer> entry = queuedGuests.firstEntry();
+      Guest guest = table.guest(entry.getKey(), entry.getValue());
+      if (guest != null && guest.phase() == Guest.Phase.QUEUED) {
+        return guest;
+      }
+    }
+    return null;
+  }
+
+  private void start(Guest first, HostTransition transition) {
+    GuestTable table = transition.table;
+    Batches batches = new Batches(transition);
+    // Each slot gets a share of the queue.
+    int size =
+        Math.min(
+            batches.sizeLimit(first),
+            Math.ceilDiv(queuedGuests.size(), Math.max(1, table.capacity.slots())));
+    queuedGuests.pollFirstEntry();
+    if (size == 0) {
+      dequeuedAtMillis.put(first.id(), transition.now.epochMillis());
+      transition.tryStart(transition.put(first.toBuilder().phase(Guest.Phase.PREPARING)));
+      return;
+    }
+    List<Guest> batch = new ArrayList<>(List.of(first));
+    for (Guest next = peek(table);
+        batch.size() < size && next != null && batches.canJoin(first, next);
+        next = peek(table)) {
+      batch.add(next);
+      queuedGuests.pollFirstEntry();
+    }
+    batches.start(batch);
   }
 }

@@ -17,19 +17,20 @@ final class ReportSlack {
     if (guest.spec() != null && guest.spec().options().layout() != null) {
       return 0; // The task's other nodes wait for this report.
     }
-    if (guest.phase() == Guest.Phase.ENDED) {
+    if (guest.phase() == Guest.Phase.ENDED || guest.phase() == Guest.Phase.DRAINING) {
       // The first exit after the queue has drained flushes the delayed ones.
-      return transition.table.prefetchQueue.isEmpty() ? 0 : Long.MAX_VALUE;
+      return transition.table.hasBacklog() ? Long.MAX_VALUE : 0;
     }
     boolean isNewBatchTask =
         guest.spec() != null
             && guest.spec().attached() == null
             && guest.incarnation() == 1
-            && (!transition.table.prefetchQueue.isEmpty()
+            && (transition.table.hasBacklog()
                 || transition.now.epochMillis() - guest.arrivedAtMillis()
                     < transition.table.settings.reportIntervalMillis());
     boolean isStarting =
         guest.phase() == Guest.Phase.QUEUED
+            || guest.phase() == Guest.Phase.BATCHED
             || guest.phase() == Guest.Phase.STARTING
             || guest.phase() == Guest.Phase.RUNNING;
     // A short task has exited by the time of the report, which then covers its whole run.
@@ -42,10 +43,10 @@ final class ReportSlack {
    */
   static long ofCapacity(GuestTable table) {
     PrefetchQueue queue = table.prefetchQueue;
-    if (queue.isEmpty()) {
+    if (!table.hasBacklog()) {
       return 0;
     }
-    double workMillis = queue.queuedWorkMillis(table.capacity);
+    double workMillis = queue.queuedWorkMillis(table);
     return Double.isFinite(workMillis)
         ? Math.max(OFFER_SLACK_MILLIS_MIN, (long) workMillis - REFILL_MILLIS)
         : OFFER_SLACK_MILLIS_MIN;

@@ -59,6 +59,7 @@ final class ShutdownDrain {
         transition.resume(guest);
       }
       case QUEUED,
+          BATCHED,
           PREPARING,
           STARTING,
           RUNNING,
@@ -86,6 +87,7 @@ final class ShutdownDrain {
         switch (guest.phase()) {
           case RUNNING, FROZEN, STOPPING -> true;
           case QUEUED,
+              BATCHED,
               PREPARING,
               STARTING,
               OFFERING,
@@ -131,7 +133,7 @@ final class ShutdownDrain {
         transition.abandonMigration(guest, reason.text());
         new DirectMigrations(transition).evictWithImage(guest, reason);
       }
-      case STARTING, FROZEN -> stop(guest, reason);
+      case BATCHED, STARTING, FROZEN -> stop(guest, reason);
       case STOPPING, DRAINING, ENDED, LEFT, REFUSED -> {}
     }
   }

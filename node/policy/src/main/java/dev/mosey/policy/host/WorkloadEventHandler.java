@@ -30,7 +30,7 @@ final class WorkloadEventHandler {
         guest.toBuilder()
             .startedAtMillis(event.epochMillis())
             .savedAtMillis(transition.now.bootMillis());
-    if (guest.phase() == Guest.Phase.STARTING) {
+    if (guest.phase() == Guest.Phase.STARTING || guest.phase() == Guest.Phase.BATCHED) {
       builder.phase(Guest.Phase.RUNNING);
     }
     transition.put(builder);
@@ -132,7 +132,17 @@ final class WorkloadEventHandler {
         new GuestMigrations(transition).onCheckpointed(transition.put(builder));
       }
       // A paused workload already has a newer image, and a finished one needs none.
-      case QUEUED, PREPARING, PACKED, ASKING, PARKED, FROZEN, DRAINING, ENDED, LEFT, REFUSED -> {}
+      case QUEUED,
+          BATCHED,
+          PREPARING,
+          PACKED,
+          ASKING,
+          PARKED,
+          FROZEN,
+          DRAINING,
+          ENDED,
+          LEFT,
+          REFUSED -> {}
     }
   }
 
@@ -142,7 +152,7 @@ final class WorkloadEventHandler {
       return;
     }
     switch (guest.phase()) {
-      case STARTING, RUNNING, OFFERING, PAUSING, FROZEN, STOPPING ->
+      case BATCHED, STARTING, RUNNING, OFFERING, PAUSING, FROZEN, STOPPING ->
           recordExit(
               guest,
               event,
@@ -203,6 +213,12 @@ final class WorkloadEventHandler {
         } else {
           table.prefetchQueue.recordRunTime(guest, event.epochMillis());
         }
+        long runMillis = event.epochMillis() - guest.startedAtMillis();
+        if (guest.phase() == Guest.Phase.BATCHED) {
+          table.lanes.onExitedInLane(guest.id().jobId(), runMillis);
+        } else {
+          table.lanes.onExitedAlone(guest, runMillis);
+        }
       }
       transition.finishAttempt(
           builder,
@@ -233,7 +249,7 @@ final class WorkloadEventHandler {
       return;
     }
     switch (guest.phase()) {
-      case STARTING, RUNNING, OFFERING, PAUSING, PACKED, PARKED, FROZEN, STOPPING -> {
+      case BATCHED, STARTING, RUNNING, OFFERING, PAUSING, PACKED, PARKED, FROZEN, STOPPING -> {
         transition.abandonMigration(guest, event.reason().text());
         GuestBuilder builder = withoutWorkload(guest).ends(event.outputEnds());
         transition.finishAttempt(builder, Guest.Phase.LEFT, event.reason());

@@ -46,7 +46,7 @@ class GuestLifeCycleTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"LEFT, RUNNING", "ENDED, LEFT", "QUEUED, STARTING", "RUNNING, ASKING"})
+  @CsvSource({"LEFT, RUNNING", "ENDED, LEFT", "QUEUED, RUNNING", "RUNNING, ASKING"})
   void illegalTransitionChangesNothing(Phase from, Phase to) {
     table.restore(guest(from));
 

@@ -521,6 +521,7 @@ class HostMachineTest {
             /* prefetchMillis= */ 0,
             /* prefetchMax= */ 0,
             /* prefetchTimeoutMillis= */ 0,
+            /* batchMax= */ 0,
             /* baseAgeMillis= */ 0);
     HostMachine limitedHost =
         new HostMachine(BETA, settings, SafetyRules.SAFE, List.of(), List.of());

@@ -134,6 +134,7 @@ public record PolicySettings(LeaseRules lease, BooksLimits books, HostPolicySett
         section.millis("ahead"),
         section.integer("ahead-max"),
         section.millis("ahead-patience"),
+        section.integer("batch-max"),
         section.millis("base-age"));
   }
 }

@@ -4,6 +4,7 @@ import dev.mosey.node.cluster.StatusQueries;
 import dev.mosey.node.home.history.HistoryRow;
 import dev.mosey.policy.home.HomeLinks;
 import dev.mosey.policy.home.books.Books;
+import dev.mosey.policy.home.books.Job;
 import dev.mosey.protocol.event.BooksEvent;
 import dev.mosey.protocol.id.ProcessId;
 import java.util.ArrayList;
@@ -52,12 +53,19 @@ final class BooksReplica {
   /** A request to be notified of the next change of a task. */
   record Watch(Home.NextChange request) implements Command {}
 
-  /** A pending watch request, with the task's state and host at the time of the request. */
+  /**
+   * A pending watch request.
+   *
+   * @param initialState the task's state and host at the time of the request; null for a busy array
+   */
   private record Watcher(Home.NextChange request, String initialState) {
     long job() {
       return request.processId().job();
     }
   }
+
+  private static final int BUSY_PENDING_MIN = 100;
+  private static final int BUSY_PLACED_MIN = 16;
 
   private final HomeDependencies dependencies;
   private final List<Command> deferredRequests = new ArrayList<>();
@@ -117,7 +125,12 @@ final class BooksReplica {
       case Watch(var request) when !request.processId().home().equals(books.home()) ->
           request.changed().cancel(false);
       case Watch(var request) ->
-          watchers.add(new Watcher(request, stateAndHost(view(), request.processId())));
+          watchers.add(
+              new Watcher(
+                  request,
+                  isBusyArray(request.processId())
+                      ? null
+                      : stateAndHost(view(), request.processId())));
     }
     return Behaviors.same();
   }
@@ -160,9 +173,12 @@ final class BooksReplica {
       if (watcher.request.changed().isDone()) {
         continue;
       }
+      ProcessId id = watcher.request.processId();
       boolean isUnchanged =
-          !jobs.contains(watcher.job())
-              && watcher.initialState.equals(stateAndHost(view, watcher.request.processId()));
+          watcher.initialState == null
+              ? isBusyArray(id)
+              : !jobs.contains(watcher.job())
+                  && watcher.initialState.equals(stateAndHost(view, id));
       if (isUnchanged) {
         remaining.add(watcher);
       } else {
@@ -170,6 +186,17 @@ final class BooksReplica {
       }
     }
     watchers = remaining;
+  }
+
+  /**
+   * True for a whole array that is running and far from its end. It changes with every write, and
+   * its view is expensive, so its watchers are left to their periodic check.
+   */
+  private boolean isBusyArray(ProcessId id) {
+    Job job = id.isElement() ? null : books.job(id.job());
+    return job != null
+        && job.waiting().size() >= BUSY_PENDING_MIN
+        && job.placedCount() >= BUSY_PLACED_MIN;
   }
 
   private static String stateAndHost(HomeView view, ProcessId processId) {

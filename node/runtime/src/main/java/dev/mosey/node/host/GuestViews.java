@@ -74,7 +74,7 @@ final class GuestViews {
       case OFFERING -> guest.move().target() == null ? GuestActivity.OFFERED : GuestActivity.MOVING;
       case PAUSING, PACKED, ASKING, PARKED -> GuestActivity.MOVING;
       case LEFT -> GuestActivity.LEFT;
-      case QUEUED, DRAINING, ENDED, REFUSED -> null;
+      case QUEUED, BATCHED, DRAINING, ENDED, REFUSED -> null;
     };
   }
 

@@ -4,6 +4,7 @@ import dev.mosey.node.cluster.StatusQueries;
 import dev.mosey.node.host.guest.GuestProcess;
 import dev.mosey.node.host.guest.OomKillDetector;
 import dev.mosey.node.host.guest.ProcessCommand;
+import dev.mosey.node.host.lane.Lanes;
 import dev.mosey.node.host.output.Outbox;
 import dev.mosey.node.host.output.Outboxes;
 import dev.mosey.node.host.output.OutputBufferPool;
@@ -48,6 +49,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
@@ -218,6 +220,8 @@ public final class ProcessHost {
 
   private record MachineInput(HostInput input) implements Internal {}
 
+  private record LaneStep(Runnable action) implements Internal {}
+
   private record TimerTick() implements Internal {}
 
   private record ReportNow(NodeName home) implements Internal {}
@@ -258,6 +262,7 @@ public final class ProcessHost {
   private final DeferredSpool deferredSpool;
   private final OutgoingMessages outgoing;
   private final HostHandover handover;
+  private final Lanes lanes;
   private ActorRef<Integer> shutdownReplyTo;
   private HostInput.Mode mode = HostInput.Mode.OPEN;
   private int ticks;
@@ -305,6 +310,8 @@ public final class ProcessHost {
             new OomKillDetector(Path.of("/proc/vmstat")),
             OutputBufferPool.ofHeap(),
             outboxes);
+    this.lanes =
+        new Lanes(new LaneHost(), workloadFactory.services(), dependencies.transport(), outboxes);
     this.deferredSpool = new DeferredSpool(dependencies.stateStore());
     this.outgoing =
         new OutgoingMessages(
@@ -357,7 +364,7 @@ public final class ProcessHost {
   private void adoptGuest(HostHandoverState.GuestState state) {
     Guest guest = state.guest();
     HostEffect.StartWorkload start = HostEffect.StartWorkload.of(guest);
-    ProcessCommand.Ready ready = workloadFactory.createAdopted(start, state.body());
+    ProcessCommand.Ready ready = workloadFactory.createAdopted(start, state);
     if (ready.failure() == null) {
       pendingAdoptions++;
       Runnable onAdopted = () -> context.getSelf().tell(new GuestAdopted());
@@ -390,6 +397,7 @@ public final class ProcessHost {
             case Received received -> onEnvelope(received.envelope());
             case MachineInput wrapper -> handle(wrapper.input());
             case TimerTick ignored -> tick();
+            case LaneStep(var action) -> action.run();
             case GuestAdopted ignored -> {
               pendingAdoptions--;
               resumeKeeperIfAllAdopted();
@@ -437,7 +445,7 @@ public final class ProcessHost {
               handle(
                   new HostInput.HandOver(
                       InterruptionReasons.DAEMON_RESTART, request.takeoverTimeout().toMillis()));
-              handover.begin(request, workloadFactory::close);
+              handover.begin(request, this::stopIdleHelpers);
             }
             case HostHandover.Step step -> {
               if (handover.onStep(step)) {
@@ -560,6 +568,7 @@ public final class ProcessHost {
       case HostEffect.Send send -> outgoing.send(send.to(), send.message());
       case HostEffect.ReportSoon report -> reportSoon(report.home(), report.slackMillis());
       case HostEffect.StartWorkload start -> startGuest(start);
+      case HostEffect.StartBatch batch -> lanes.start(batch);
       case HostEffect.StageWorkload(var migration) ->
           stagedRestores.stage(migration).thenAccept(guestDependencies.hostInputs());
       case HostEffect.ReceiveMemory(var migration) ->
@@ -629,6 +638,8 @@ public final class ProcessHost {
     ActorRef<ProcessCommand> actor = guestActors.get(new Key(id, incarnation));
     if (actor != null) {
       actor.tell(command);
+    } else {
+      lanes.onCommand(id, incarnation, command);
     }
   }
 
@@ -639,9 +650,50 @@ public final class ProcessHost {
     Runnable preparation =
         stagedRestores.preparationOf(
             machine.guest(start.id(), start.incarnation()), start, actor::tell);
+    afterBooksWrite(start, preparation);
+  }
+
+  private void afterBooksWrite(HostEffect.StartWorkload start, Runnable action) {
     booksWrites
         .getOrDefault(start.id().home(), CompletableFuture.completedFuture(null))
-        .whenComplete((_, _) -> preparation.run());
+        .whenComplete((_, _) -> action.run());
+  }
+
+  private void stopIdleHelpers() {
+    lanes.closeIdle();
+    workloadFactory.close();
+  }
+
+  private final class LaneHost implements Lanes.Host {
+    private final ActorRef<Command> self = context.getSelf();
+
+    @Override
+    public void execute(Runnable action) {
+      self.tell(new LaneStep(action));
+    }
+
+    @Override
+    public void prepare(HostEffect.StartWorkload task, Consumer<ProcessCommand.Ready> onReady) {
+      afterBooksWrite(task, () -> workloadFactory.prepare(task, onReady));
+    }
+
+    @Override
+    public void handle(HostInput input) {
+      ProcessHost.this.handle(input);
+    }
+
+    @Override
+    public void adopt(
+        HostHandoverState.GuestState state,
+        ProcessCommand.Ready ready,
+        List<ProcessCommand> commands) {
+      HostEffect.StartWorkload start = HostEffect.StartWorkload.of(state.guest());
+      commands.forEach(
+          spawnGuestActor(
+                  new Key(start.id(), start.incarnation()),
+                  GuestProcess.createAdopted(guestDependencies, start, state, ready, () -> {}))
+              ::tell);
+    }
   }
 
   private ActorRef<ProcessCommand> spawnGuestActor(Key key, Behavior<ProcessCommand> behavior) {
@@ -669,7 +721,9 @@ public final class ProcessHost {
   }
 
   private long batchingDelayMillis(long slackMillis) {
-    return Math.min(slackMillis, dependencies.settings().reportPauseBusy().toMillis());
+    // With lanes, the rounds of messages cost more than the starts.
+    long factor = lanes.isBusy() ? 2 : 1;
+    return Math.min(slackMillis, factor * dependencies.settings().reportPauseBusy().toMillis());
   }
 
   private void report(NodeName home) {
@@ -693,6 +747,7 @@ public final class ProcessHost {
     }
     resources.checkDiskSpace();
     handle(new HostInput.Tick());
+    lanes.tick();
     outboxes.retain((id, incarnation) -> machine.guest(id, incarnation) != null);
     stagedRestores.retainExpected(machine);
     receiver.retainExpected(
@@ -798,7 +853,7 @@ public final class ProcessHost {
     spoolAll();
     ActorRef<Integer> replyTo = shutdownReplyTo;
     int guestCount = machine.allGuests().size();
-    workloadFactory.close();
+    stopIdleHelpers();
     dependencies.stateStore().flush().whenComplete((_, _) -> replyTo.tell(guestCount));
     shutdownReplyTo = null;
   }

@@ -113,12 +113,7 @@ public final class WorkloadFactory {
   private Set<Path> adoptedDirectories(HostHandoverState handoverState) {
     Set<Path> directories = new HashSet<>();
     if (handoverState != null) {
-      handoverState
-          .carried()
-          .forEach(
-              state ->
-                  directories.add(
-                      files.directoryOf(state.guest().id(), state.guest().incarnation())));
+      handoverState.carried().forEach(state -> directories.add(files.directoryOf(state)));
     }
     return directories;
   }
@@ -217,6 +212,10 @@ public final class WorkloadFactory {
    * start.
    */
   ProcessCommand.Ready create(StartWorkload start, HostMount mount) {
+    return create(start, mount, files.directoryOf(start.id(), start.incarnation()));
+  }
+
+  private ProcessCommand.Ready create(StartWorkload start, HostMount mount, Path directory) {
     JobSpec spec = start.spec();
     WorkloadEvent.Refused refusal = checkUser(spec.user());
     if (refusal != null) {
@@ -261,10 +260,10 @@ public final class WorkloadFactory {
               environment,
               cwd,
               start.devices(),
-              files.directoryOf(start.id(), start.incarnation()),
+              directory,
               mountRequest,
               dependencies.software().viewOf(environment.get(JobSoftware.SNAPSHOT_VARIABLE), spec));
-      return ProcessCommand.Ready.of(constructorFor(request));
+      return new ProcessCommand.Ready(constructorFor(request), request, /* failure= */ null);
     } catch (IOException | RuntimeException e) {
       String reason = "cannot read the job's environment: " + ErrorMessages.of(e);
       return ProcessCommand.Ready.refused(RefusalCode.NO_IMAGE, reason);
@@ -290,14 +289,13 @@ public final class WorkloadFactory {
   /**
    * Like {@link #create}, for a guest handed over by the previous daemon. Fails if that daemon
    * started the program as a different user than this one would.
-   *
-   * @param state the workload's handover state
    */
-  ProcessCommand.Ready createAdopted(StartWorkload start, HostHandoverState.WorkloadState state) {
+  ProcessCommand.Ready createAdopted(StartWorkload start, HostHandoverState.GuestState guest) {
+    HostHandoverState.WorkloadState state = guest.body();
     long pid = state.pid();
     HostMount mount =
         state.mount() == null ? null : dependencies.mounts().adopt(state.mount(), start.spec());
-    ProcessCommand.Ready ready = create(start, mount);
+    ProcessCommand.Ready ready = create(start, mount, files.directoryOf(guest));
     try {
       boolean hasWrongUser =
           ready.failure() == null
@@ -354,6 +352,10 @@ public final class WorkloadFactory {
       LOG.debug("event=no-idle-worker reason=\"{}\"", ErrorMessages.of(e));
       return CompletableFuture.completedFuture(null);
     }
+  }
+
+  WorkloadServices services() {
+    return services;
   }
 
   GuestCode code() {

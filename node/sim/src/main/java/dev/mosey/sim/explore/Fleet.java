@@ -468,6 +468,7 @@ public final class Fleet implements ModelEnvironment {
         /* prefetchMillis= */ 500,
         /* prefetchMax= */ 2,
         /* prefetchTimeoutMillis= */ 500,
+        /* batchMax= */ 0,
         /* baseAgeMillis= */ 10_000);
   }
 

@@ -85,7 +85,10 @@ final class HomeNode {
     Map<Long, TaskSnapshot> snapshots = new HashMap<>();
     books().jobs().forEach(job -> snapshots.put(job.number(), snapshotOf(job)));
     BatchResult result = machine.processBatch(batch, environment.nowAt(name));
-    result.events().forEach(event -> checkEvent(snapshots, event));
+    // The snapshots describe single tasks.
+    result.events().stream()
+        .filter(event -> !concernsArray(event))
+        .forEach(event -> checkEvent(snapshots, event));
     if (isStalled && !result.events().isEmpty()) {
       pendingWrite = result;
     } else {
@@ -102,6 +105,11 @@ final class HomeNode {
   }
 
   /** During a pending write the home only renews leases. Other commands must be retried. */
+  private boolean concernsArray(BooksEvent event) {
+    Job job = books().job(event.job());
+    return job != null && job.spec().array() != null;
+  }
+
   private void renewLeases(BooksCommand command, ModelEnvironment environment) {
     if (command instanceof BooksCommand.HostReport(var report)) {
       for (HomeEffect effect : machine.renew(report, environment.nowAt(name))) {

@@ -21,6 +21,7 @@ import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -38,6 +39,8 @@ final class HostNode {
 
   /** The workloads still running on partitioned machines whose node name this machine has taken. */
   final List<ModelWorkload> partitionedWorkloads = new ArrayList<>();
+
+  final List<ModelLane> lanes = new ArrayList<>();
 
   int machineNumber = 1;
 
@@ -67,6 +70,7 @@ final class HostNode {
   HostNode copy() {
     HostNode copy = new HostNode(name, hostMachine.copy());
     copy.workloads.addAll(workloads);
+    lanes.forEach(lane -> copy.lanes.add(lane.copy()));
     copy.partitionedWorkloads.addAll(partitionedWorkloads);
     copy.machineNumber = machineNumber;
     copy.failsRestores = failsRestores;
@@ -159,6 +163,7 @@ final class HostNode {
   /** Simulates a daemon crash: the keeper kills all workloads, and a new session starts. */
   void restart(ModelEnvironment environment) {
     workloads.clear();
+    lanes.clear();
     keeperEvents.clear();
     List<Guest> spooledGuests = new ArrayList<>();
     spool.values().forEach(byIncarnation -> spooledGuests.addAll(byIncarnation.values()));
@@ -229,7 +234,23 @@ final class HostNode {
     }
   }
 
+  /** Ends a lane's batch, and applies the effects that have waited for a promoted task. */
+  void stopLane(ModelLane lane, ModelLane.Ending ending, ModelEnvironment environment) {
+    ClockReading now = environment.nowAt(name);
+    lanes.remove(lane);
+    keeperEvents.addAll(lane.events(ending, now));
+    if (ending == ModelLane.Ending.PROMOTION) {
+      workloads.add(ModelWorkload.startedBy(lane.next()));
+      for (HostEffect effect : lane.deferredForNext()) {
+        Optional.ofNullable(execute(effect, environment, now)).ifPresent(keeperEvents::add);
+      }
+    }
+  }
+
   private HostInput execute(HostEffect effect, ModelEnvironment environment, ClockReading now) {
+    if (lanes.stream().anyMatch(lane -> lane.intercept(effect))) {
+      return null;
+    }
     switch (effect) {
       case HostEffect.Send(var to, var message) ->
           environment.send(
@@ -239,6 +260,7 @@ final class HostNode {
       case HostEffect.StartWorkload e -> {
         return start(e, now);
       }
+      case HostEffect.StartBatch e -> lanes.add(ModelLane.of(e));
       // A staged workload is stopped, so only its result matters.
       case HostEffect.StageWorkload(var migration) -> {
         return new HostInput.WorkloadStaged(migration, failsRestores ? "a file is missing" : null);

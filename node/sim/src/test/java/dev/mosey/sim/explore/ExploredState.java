@@ -184,6 +184,7 @@ final class ExploredState implements ModelEnvironment {
         /* prefetchMillis= */ Long.MAX_VALUE,
         /* prefetchMax= */ profile.slots < profile.tasks ? 1 : 0,
         /* prefetchTimeoutMillis= */ HOST_STEP_MILLIS,
+        /* batchMax= */ 0,
         /* baseAgeMillis= */ Long.MAX_VALUE);
   }
 

@@ -47,23 +47,28 @@ final class AttemptLifecycle {
     this.handover = new LockHandover(device, home, handles, locks);
     this.attempts = attempts;
     this.exports = exports;
+    attempts.onDiscovery(this::attachWithoutWaiting);
   }
 
   /**
-   * Executes a command that {@code mosd-view} or {@code mosd-live} has sent with an ioctl. The
-   * reply is empty on success, and otherwise an error message for the user.
+   * Executes a command that a task's helper program has sent with an ioctl. The reply is empty on
+   * success, and otherwise an error message for the user.
    */
   void executeCommand(FuseRequest request, String line) {
     String[] arguments = line.split(" ", 2);
     request.attempt =
-        arguments[0].equals("enter")
-            ? attempts.enter(AttemptKey.parse(arguments[1]), request.pid)
-            : attempts.of(request.pid);
+        switch (arguments[0]) {
+          case "enter" -> attempts.enter(AttemptKey.parse(arguments[1]), request.pid);
+          case "batch" -> attempts.beginBatch(request.pid, arguments[1].equals("1"));
+          case "promote" -> attempts.promote(request.pid);
+          default -> attempts.of(request.pid);
+        };
     if (request.attempt == null) {
       throw new Errno(Errno.ESTALE);
     }
     switch (arguments[0]) {
-      case "enter", "refresh" ->
+      case "promote" -> reply(request, "");
+      case "enter", "refresh", "batch" ->
           attach(request.attempt, /* hasUnknownChanges= */ false, () -> start(request));
       case "stable" -> {
         request.attempt.trust.trees.declare(arguments[1]);
@@ -123,6 +128,12 @@ final class AttemptLifecycle {
           request.attempt.startGeneration = inodes.settledGeneration();
           reply(request, request.attempt.isLost() ? request.attempt.reason : "");
         });
+  }
+
+  /** The home executes requests in order, so those of the attempt can follow at once. */
+  private void attachWithoutWaiting(Attempt attempt) {
+    attempt.isAttached = true;
+    attach(attempt, /* hasUnknownChanges= */ false, () -> {});
   }
 
   private void attach(Attempt attempt, boolean hasUnknownChanges, Runnable callback) {

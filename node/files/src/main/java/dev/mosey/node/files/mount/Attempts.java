@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /** The attempts on a mount, and which of them a process belongs to. */
 final class Attempts {
@@ -19,19 +20,79 @@ final class Attempts {
   private final Map<Integer, Attempt> byWarden = new HashMap<>();
 
   private final Map<Integer, Attempt> byThread = new HashMap<>();
+  private final Map<Integer, Lane> lanes = new HashMap<>();
   private final Procfs procfs = new Procfs();
+  private Consumer<Attempt> attachment = _ -> {};
   private long cacheExpiryMillis;
   private long lastNumber;
 
   /** Registers the parent of a process as the warden of an attempt. */
   Attempt enter(AttemptKey key, int pid) {
-    Attempt attempt = byKey.get(key.toString());
-    if (attempt == null) {
-      attempt = new Attempt(++lastNumber, key);
-      byKey.put(key.toString(), attempt);
-    }
+    Attempt attempt = findOrAdd(key);
     byWarden.put(parentOf(pid), attempt);
     byThread.put(pid, attempt);
+
+    return attempt;
+  }
+
+  private Attempt findOrAdd(AttemptKey key) {
+    return byKey.computeIfAbsent(key.toString(), _ -> new Attempt(++lastNumber, key));
+  }
+
+  /** Sets the action for a lane's attempt that has just become known. */
+  void onDiscovery(Consumer<Attempt> action) {
+    attachment = action;
+  }
+
+  /**
+   * Returns the first attempt of the batch that a lane begins, or null if the process is no lane.
+   */
+  Attempt beginBatch(int pid, boolean isNewLane) {
+    AttemptKey key = Lane.currentAttempt(procfs, pid);
+    if (key != null && isNewLane) {
+      register(pid, findOrAdd(key));
+    }
+    Lane lane = key == null ? null : lanes.get(pid);
+    if (lane == null) {
+      return null;
+    }
+    lane.first = findOrAdd(key);
+    lane.first.trust.trees.copyFrom(lane.trees);
+    return lane.first;
+  }
+
+  /** {@code mosd-view} has entered the lane's first attempt, and declared its stable trees. */
+  private void register(int pid, Attempt first) {
+    lanes.remove(pid);
+    for (int warden = parentOf(pid); warden > 1; warden = parentOf(warden)) {
+      if (byWarden.get(warden) == first) {
+        lanes.put(pid, new Lane(warden, first));
+        return;
+      }
+    }
+  }
+
+  /** Gives a lane's processes to its current attempt for good, and returns that or null. */
+  Attempt promote(int pid) {
+    Attempt attempt = lanes.containsKey(pid) ? currentAttempt(pid) : null;
+    if (attempt != null) {
+      byWarden.put(lanes.remove(pid).warden, attempt);
+      byThread.put(pid, attempt);
+    }
+    return attempt;
+  }
+
+  private Attempt currentAttempt(int pid) {
+    AttemptKey key = Lane.currentAttempt(procfs, pid);
+    Attempt attempt = key == null ? null : byKey.get(key.toString());
+    if (key != null && attempt == null) {
+      Lane lane = lanes.get(pid);
+      attempt = findOrAdd(key);
+      attempt.trust.trees.copyFrom(lane.trees);
+      attempt.startGeneration = lane.first.startGeneration;
+      attempt.hasCurrentServer = lane.first.hasCurrentServer;
+      attachment.accept(attempt);
+    }
     return attempt;
   }
 
@@ -54,12 +115,18 @@ final class Attempts {
   Attempt of(int thread) {
     if (Mount.now() >= cacheExpiryMillis) {
       byThread.clear();
+      lanes.keySet().removeIf(pid -> status(pid).isEmpty());
       cacheExpiryMillis = Mount.now() + CACHE_MILLIS;
     }
-    Attempt attempt = byThread.get(thread);
+    Attempt attempt = lanes.containsKey(thread) ? currentAttempt(thread) : null;
+    if (attempt != null) {
+      return attempt;
+    }
+    attempt = byThread.get(thread);
     for (int pid = thread; attempt == null && pid > 1; ) {
       pid = parentOf(pid);
-      attempt = byWarden.getOrDefault(pid, byThread.get(pid));
+      attempt = lanes.containsKey(pid) ? currentAttempt(pid) : null;
+      attempt = attempt != null ? attempt : byWarden.getOrDefault(pid, byThread.get(pid));
     }
     if (attempt != null) {
       byThread.put(thread, attempt);

@@ -12,6 +12,7 @@ import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.files.wire.Frame;
 import dev.mosey.node.files.wire.FrameSocket;
 import dev.mosey.node.files.wire.MountLayout;
+import dev.mosey.node.files.wire.Outcome;
 import java.io.File;
 import java.io.IOException;
 import java.util.Arrays;
@@ -127,6 +128,10 @@ public final class Mount {
       runTimers();
       commits.maintain();
       home.maintain(attempts.all());
+      if (FrameSocket.isOpen(control)) {
+        control.flush();
+        FrameSocket.register(control, poller, CONTROL_SLOT);
+      }
     }
   }
 
@@ -239,22 +244,30 @@ public final class Mount {
       shouldExit = true;
       return;
     }
-    String key = frame.readString();
-    Attempt attempt = attempts.find(key);
-    if (kind == Control.RELEASE && attempt != null) {
-      dispatcher.lifecycle().release(attempt);
-    } else if (kind == Control.FINISH && attempt != null) {
-      dispatcher.lifecycle().finish(attempt, () -> reportFinished(attempt));
-    } else if (kind == Control.FINISH) {
-      // The attempt exited before it entered the mount.
-      reportFinished(new Attempt(0, AttemptKey.parse(key)));
+    while (frame.hasMore()) {
+      String key = frame.readString();
+      Attempt attempt = attempts.find(key);
+      if (kind == Control.RELEASE && attempt != null) {
+        dispatcher.lifecycle().release(attempt);
+      } else if (kind == Control.FINISH && attempt != null) {
+        dispatcher.lifecycle().finish(attempt, () -> reportFinished(attempt));
+      } else if (kind == Control.FINISH) {
+        // The attempt exited before it entered the mount, or ran in a lane without using it.
+        reportFinished(AttemptKey.parse(key), Outcome.DELIVERED, "", "");
+      }
     }
   }
 
   private void reportFinished(Attempt attempt) {
+    reportFinished(attempt.key, attempt.outcome, attempt.reason, attempt.hiddenPath);
+  }
+
+  /** The main loop flushes, so that the tasks of a batch share one write. */
+  private void reportFinished(AttemptKey key, Outcome outcome, String reason, String hiddenPath) {
     if (FrameSocket.isOpen(control)) {
-      Frame frame = Frame.of(Control.FINISHED).put(attempt.key.toString()).put(attempt.outcome);
-      control.send(frame.put(attempt.reason).put(attempt.hiddenPath));
+      control.queue(
+          Frame.of(Control.FINISHED).put(key.toString()).put(outcome).put(reason).put(hiddenPath),
+          0);
     }
   }
 }

@@ -13,13 +13,13 @@ public enum Control {
   /** From a file server: the ticket of a {@link #CONNECT}. */
   SERVER_DATA,
   /**
-   * To a mount: an attempt key. Answered by {@link #FINISHED} when the attempt's writes have
-   * reached the home.
+   * To a mount: attempt keys. Each is answered by {@link #FINISHED} when the attempt's writes have
+   * reached the home. A mount that has no lanes reads only one key.
    */
   FINISH,
   /** From a mount: attempt key, {@link Outcome}, reason, and a hidden path that it looked up. */
   FINISHED,
-  /** To a mount: an attempt key. Fails the attempt's requests and forgets it. */
+  /** To a mount: attempt keys, as in {@link #FINISH}. Fails their requests and forgets them. */
   RELEASE,
   /**
    * From a mount: whether the home has run out of watches, then for each attempt: key, is lost,

@@ -15,10 +15,13 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.UserPrincipal;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import jdk.net.ExtendedSocketOptions;
 
 /** The daemon's end of a connection from a helper. In a shared cluster any user can open one. */
@@ -27,6 +30,7 @@ final class HelperConnection implements AutoCloseable {
   private static final int BATCH_BYTES = 4 << 10;
 
   private final SocketChannel channel;
+  private final BlockingQueue<ByteBuffer> unsent = new LinkedBlockingQueue<>();
   private final ExecutorService writer =
       Executors.newSingleThreadExecutor(Thread.ofVirtual().name("files-control").factory());
 
@@ -71,14 +75,22 @@ final class HelperConnection implements AutoCloseable {
   void send(Frame frame) {
     ByteBuffer bytes = ByteBuffer.allocate(Frame.HEADER_BYTES + frame.size());
     bytes.putInt(frame.size()).putLong(0).put(frame.writtenBytes()).flip();
-    writer.execute(
-        () -> {
-          try {
-            write(bytes);
-          } catch (IOException e) {
-            close();
-          }
-        });
+    unsent.add(bytes);
+    writer.execute(this::writeUnsent);
+  }
+
+  /** Frames that have accumulated share one write, and so wake the helper once. */
+  private void writeUnsent() {
+    List<ByteBuffer> frames = new ArrayList<>();
+    unsent.drainTo(frames);
+    ByteBuffer[] buffers = frames.toArray(ByteBuffer[]::new);
+    try {
+      while (buffers.length > 0 && buffers[buffers.length - 1].hasRemaining()) {
+        channel.write(buffers);
+      }
+    } catch (IOException e) {
+      close();
+    }
   }
 
   /** Closes the connection after the frames that were sent so far. */

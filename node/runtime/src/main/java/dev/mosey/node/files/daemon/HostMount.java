@@ -18,7 +18,9 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
@@ -32,7 +34,7 @@ public final class HostMount {
 
   private final String id;
   private final JobSpec spec;
-  private final Map<String, TaskMount> tasks = new HashMap<>();
+  private final NavigableMap<String, TaskMount> tasks = new TreeMap<>();
   private final CompletableFuture<HostMount> ready = new CompletableFuture<>();
   private final long createdNanos = System.nanoTime();
   private HelperConnection control;
@@ -150,21 +152,41 @@ public final class HostMount {
     return task;
   }
 
-  synchronized void release(TaskMount task) {
-    tasks.remove(task.key().toString(), task);
-    lastUsedNanos = System.nanoTime();
-    send(Control.RELEASE, task.key().toString());
+  /** Like {@link TaskMount#finish} for the tasks of a lane, with one message. */
+  public List<CompletableFuture<TaskMount.Result>> finishAll(List<TaskMount> batch) {
+    List<CompletableFuture<TaskMount.Result>> results =
+        batch.stream().map(TaskMount::expectFinish).toList();
+    send(Control.FINISH, keysOf(batch));
+    return results;
   }
 
-  synchronized void send(Control kind, String attempt) {
-    if (control != null) {
-      control.send(Frame.of(kind).put(attempt));
+  /** Unregisters attempts. Pending file requests of their processes fail. */
+  public synchronized void release(List<TaskMount> batch) {
+    batch.forEach(this::forget);
+    send(Control.RELEASE, keysOf(batch));
+  }
+
+  /** Unregisters an attempt that may join again, and so must stay valid in the mount. */
+  public synchronized void forget(TaskMount task) {
+    tasks.remove(task.key().toString(), task);
+    lastUsedNanos = System.nanoTime();
+  }
+
+  private static List<String> keysOf(List<TaskMount> batch) {
+    return batch.stream().map(task -> task.key().toString()).toList();
+  }
+
+  synchronized void send(Control kind, List<String> attempts) {
+    if (control != null && !attempts.isEmpty()) {
+      Frame frame = Frame.of(kind);
+      attempts.forEach(frame::put);
+      control.send(frame);
     }
   }
 
   synchronized TaskMount taskOf(ProcessId processId) {
-    return tasks.values().stream()
-        .filter(task -> task.key().task().equals(processId.toString()))
+    // All keys of a task begin with "TASK/", and '0' is the character after '/'.
+    return tasks.subMap(processId + "/", processId + "0").values().stream()
         .max(Comparator.comparingInt(task -> task.key().incarnation()))
         .orElse(null);
   }
@@ -269,7 +291,7 @@ public final class HostMount {
       if (task != null) {
         task.onStatus(usage, isLost);
       } else if (System.nanoTime() - createdNanos > ADOPTION_NANOS) {
-        send(Control.RELEASE, key);
+        send(Control.RELEASE, List.of(key));
       }
     }
   }

@@ -4,10 +4,12 @@ import dev.mosey.node.files.wire.AttemptKey;
 import dev.mosey.node.files.wire.Control;
 import dev.mosey.node.files.wire.Outcome;
 import dev.mosey.policy.files.WaitShare;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** One attempt's use of a mount, from its start until it is released. Thread-safe. */
 public final class TaskMount {
@@ -80,11 +82,18 @@ public final class TaskMount {
 
   /** Completes when all writes of the exited processes have reached the home. Never fails. */
   public CompletableFuture<Result> finish() {
+    CompletableFuture<Result> result = expectFinish();
+    if (!result.isDone()) {
+      sendFinishIfPending();
+    }
+    // The mount's connection must not run the caller's next steps.
+    return result.thenApplyAsync(Function.identity());
+  }
+
+  CompletableFuture<Result> expectFinish() {
     CompletableFuture<Result> result = new CompletableFuture<>();
     pendingFinish.set(result);
-    if (loss == null) {
-      sendFinishIfPending();
-    } else {
+    if (loss != null) {
       result.complete(loss);
     }
     return result;
@@ -92,7 +101,7 @@ public final class TaskMount {
 
   /** Unregisters the attempt. Pending file requests of its processes fail. */
   public void release() {
-    mount.release(this);
+    mount.release(List.of(this));
     isLossReported.set(true);
     markLost("the task was killed before its writes reached the home node");
   }
@@ -108,14 +117,14 @@ public final class TaskMount {
 
   void sendFinishIfPending() {
     if (pendingFinish.get() != null) {
-      mount.send(Control.FINISH, key.toString());
+      mount.send(Control.FINISH, List.of(key.toString()));
     }
   }
 
   void onFinished(Result result) {
     CompletableFuture<Result> future = pendingFinish.getAndSet(null);
     if (future != null) {
-      future.completeAsync(() -> result);
+      future.complete(result);
     }
   }
 

@@ -61,7 +61,8 @@ public record HostedTaskView(
       builder.options(guest.spec().options().withBlockedTasks(1));
     }
     return switch (guest.phase()) {
-      case QUEUED, PREPARING, STARTING -> builder.state(State.STARTING, awaitingHome("assigned"));
+      case QUEUED, BATCHED, PREPARING, STARTING ->
+          builder.state(State.STARTING, awaitingHome("assigned"));
       case RUNNING, OFFERING, PAUSING, STOPPING ->
           isSuspendedForOwner
               ? builder

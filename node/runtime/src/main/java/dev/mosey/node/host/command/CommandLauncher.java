@@ -66,7 +66,7 @@ final class CommandLauncher {
   /**
    * The results of the disk access that precedes a spawn.
    *
-   * @param scriptCommand the command that runs the job's script, or null
+   * @param scriptCommand the interpreter and the path of the job's script, or null
    * @param input the file for stdin, or null
    */
   private record ProgramFiles(List<String> scriptCommand, Path input, boolean hasWorkDirectory) {}
@@ -88,10 +88,19 @@ final class CommandLauncher {
     this.checkpointer = checkpointer;
     this.workDirectory = workDirectory;
     this.mountedFiles = mountedFiles;
+    // A task without a directory is not prepared.
+    this.scriptChoosesBinding =
+        request
+            .spec()
+            .options()
+            .get(OptionKey.MPI_CHOICES)
+            .map(OptionKey.MpiChoices::hasBinding)
+            .orElse(false);
   }
 
   boolean needsDirectory() {
     return checkpointer != null
+        || request.hasLaneDirectory()
         || workDirectory != null
         || request.spec().script() != null
         || request.spec().slurm() != null
@@ -182,6 +191,11 @@ final class CommandLauncher {
 
   /** Creates the cgroup and returns the request for the keeper. */
   WorkloadSpec prepareSpawn(long leaseBootMillis) throws IOException {
+    return prepareSpawn(leaseBootMillis, /* isLane= */ false);
+  }
+
+  /** Like {@link #prepareSpawn(long)}. A lane is started without its first task's own variables. */
+  WorkloadSpec prepareSpawn(long leaseBootMillis, boolean isLane) throws IOException {
     JobSpec spec = request.spec();
     Path checkpointDirectory = checkpointer == null ? null : checkpointer.exposedDirectory();
     Account account = services.files().users().account(spec.user());
@@ -195,11 +209,7 @@ final class CommandLauncher {
         environment.putIfAbsent("ROMIO_FSTYPE_FORCE", "nfs:");
       }
     }
-    MpiBinding.addTo(
-        environment,
-        spec.resources().exclusive()
-            || scriptChoosesBinding
-            || MpiBinding.isChosenIn(spec.command() + " " + request.entry()));
+    MpiBinding.addTo(environment, choosesBinding(request));
     GpuNumbering.apply(environment, gpus, hasNamespace());
     if (services.settings().gpus().hidesUnrequested()) {
       DeviceVariables.hideUnrequestedGpus(environment, spec);
@@ -216,16 +226,19 @@ final class CommandLauncher {
     }
     // The submitted PWD still names the submitter's directory.
     environment.replace("PWD", directory.toString());
+    if (isLane) {
+      environment.keySet().removeAll(CommandLine.taskVariables(request).keySet());
+    }
     Path input = programFiles.input();
     WorkloadSpec.Builder builder =
-        WorkloadSpec.of(command(directory, input))
+        WorkloadSpec.of(command(directory, input, isLane))
             .environment(environment)
             .directory(usesView() ? Path.of("/") : directory)
             .runAs(account)
             .nice(services.settings().nice())
             .leaseBootMillis(leaseBootMillis)
-            .outputCreditBytes(services.settings().outputWindowBytes());
-    if (usesHelper()) {
+            .outputCreditBytes(isLane ? 0 : services.settings().outputWindowBytes());
+    if (isLane || usesHelper()) {
       builder.control();
     }
     if (spec.attached() != null) {
@@ -236,17 +249,44 @@ final class CommandLauncher {
     return builder.build();
   }
 
-  private List<String> command(Path directory, Path input) throws IOException {
-    List<String> commandLine =
-        request.spec().script() == null ? CommandLine.of(request) : programFiles.scriptCommand();
+  private boolean choosesBinding(WorkloadRequest task) {
+    return task.spec().resources().exclusive()
+        || scriptChoosesBinding
+        || MpiBinding.isChosenIn(task.spec().command() + " " + task.entry());
+  }
+
+  /** True if another task of the array needs nothing but its own command line and variables. */
+  boolean hasSameSetUp(WorkloadRequest task) {
+    return choosesBinding(task) == choosesBinding(request)
+        && (task.spec().script() == null
+            || task.spec().command().getFirst().equals(request.spec().command().getFirst()));
+  }
+
+  /** Returns the command line of this task, or of another task of its array. */
+  List<String> commandLineOf(WorkloadRequest task) {
+    List<String> submitted = CommandLine.of(task);
+    if (task.spec().script() == null) {
+      return submitted;
+    }
+    List<String> command = new ArrayList<>(programFiles.scriptCommand());
+    command.addAll(submitted.subList(1, submitted.size()));
+    return command;
+  }
+
+  private List<String> command(Path directory, Path input, boolean isLane) throws IOException {
+    List<String> commandLine = commandLineOf(request);
     if (request.spec().options().isSecondary()) {
       commandLine = StepEnvironment.agentCommand(request);
     }
     List<String> program = checkpointer == null ? commandLine : checkpointer.command(commandLine);
+    if (isLane) {
+      program = LaneCommand.wrap(request, program);
+    }
     if (!usesView()) {
       return program;
     }
-    boolean isLive = checkpointer instanceof CriuCheckpointer;
+    // Like mosd-live, mosd-lane reports on the control channel itself.
+    boolean isLive = isLane || checkpointer instanceof CriuCheckpointer;
     List<String> command =
         new ArrayList<>(
             mountedFiles != null

@@ -35,7 +35,9 @@ final class CommandSignals {
     DIRECT,
     /** The program has restarted, and so has lost the handlers that the sender may rely on. */
     AFTER_HANDLER,
-    /** {@code mosd-live} delivers the signals, in order with its dumps. */
+    /**
+     * {@code mosd-live} delivers the signals, in order with its dumps, or {@code mosd-lane} does.
+     */
     LIVE_HELPER
   }
 

@@ -5,6 +5,7 @@ import dev.mosey.node.host.checkpoint.Checkpointer;
 import dev.mosey.node.host.checkpoint.SigtermMaskDetector;
 import dev.mosey.node.host.command.CommandSignals.Route;
 import dev.mosey.node.host.live.CriuCheckpointer;
+import dev.mosey.node.host.workload.CpuTime;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.ExitDisposition;
 import dev.mosey.node.host.workload.HostHandoverState;
@@ -115,6 +116,12 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
   /** The number of freeze requests that the keeper has not confirmed yet. */
   private int pendingFreezes;
 
+  /** Set before {@link #adopt} if the task comes from a lane of this daemon. */
+  private LaneOrigin laneOrigin;
+
+  /** Replaces the keeper's peak memory, which includes a lane's earlier tasks; otherwise null. */
+  private Long ownPeakBytes;
+
   /** The exit status, held while the task's files are stored; null before the exit. */
   private FinalExit finalExit;
 
@@ -158,6 +165,18 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     };
   }
 
+  /** Creates the workload for a task that leaves a lane, which {@link #adopt} then takes over. */
+  public static CommandWorkload fromLane(
+      WorkloadRequest request,
+      WorkloadServices services,
+      Consumer<WorkloadEvent> events,
+      LaneOrigin origin) {
+    CommandWorkload workload = create(request, services, events);
+    workload.laneOrigin = origin;
+    events.accept(new WorkloadEvent.Usage(0, origin.peakRssBytes(), 0));
+    return workload;
+  }
+
   /** Like {@link #discard}, but completes when the attempt number can be used again. */
   public synchronized CompletableFuture<Void> discardCompletely() {
     abandonProcesses();
@@ -189,7 +208,8 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
         streams.stdoutBytes(),
         streams.stderrBytes(),
         mountedFiles == null ? null : mountedFiles.mountId(),
-        lastingSets());
+        lastingSets(),
+        request.hasLaneDirectory() ? request.directory().getFileName().toString() : null);
   }
 
   /** Returns the instruction sets of the job's own programs, if a migration depends on them. */
@@ -213,7 +233,11 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
       return null;
     }
     pid = state.pid();
-    keeperWorkload = services.keeper().adopt(state.body(), new Listener());
+    ownPeakBytes = request.hasLaneDirectory() ? Long.valueOf(0) : null;
+    keeperWorkload =
+        laneOrigin == null
+            ? services.keeper().adopt(state.body(), new Listener())
+            : laneOrigin.connector().apply(new Listener());
     launcher.adoptCgroup();
     connectSignals(/* isRestart= */ false);
     setLease(leaseBootMillis);
@@ -266,6 +290,9 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
   }
 
   Route signalRoute(boolean isRestart) {
+    if (request.hasLaneDirectory()) {
+      return Route.LIVE_HELPER; // The task is not in the process group of its lane.
+    }
     return isRestart ? Route.AFTER_HANDLER : Route.DIRECT;
   }
 
@@ -297,6 +324,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     try {
       WorkloadSpec spec = launcher.prepareSpawn(leaseBootMillis);
       controlLines.clear();
+      ownPeakBytes = null;
       pid = 0;
       if (startup == Startup.STARTED) {
         startup = Startup.RESTORING;
@@ -640,7 +668,9 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     onProcessesGone();
     keeperWorkload = null;
     signals.disconnect();
-    previousCpuMillis += (exit.userMicros() + exit.systemMicros()) / 1000;
+    // A lane's earlier tasks count as negative time.
+    previousCpuMillis =
+        Math.max(0, previousCpuMillis + CpuTime.toMillis(exit.userMicros() + exit.systemMicros()));
     if (disposition != ExitDisposition.REPORT_EXIT) {
       streams.ifAttached(Attachment::close);
     }
@@ -701,7 +731,8 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
       status = status.withReason(ExitReasons.memoryLimit(request.spec().resources().memoryMb()));
     }
     // Sampling misses the peak memory of a short task.
-    events.accept(new WorkloadEvent.Usage(previousCpuMillis, exit.peakRssBytes(), 0));
+    long peakBytes = ownPeakBytes == null ? exit.peakRssBytes() : ownPeakBytes;
+    events.accept(new WorkloadEvent.Usage(previousCpuMillis, peakBytes, 0));
     if (!results.hasFiles()) {
       events.accept(new WorkloadEvent.Exited(status, previousCpuMillis, unprompted));
     } else {
@@ -716,7 +747,10 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
 
   @Override
   public synchronized long exitDelayMillis() {
-    return finalExit == null ? 0 : (System.nanoTime() - finalExit.atNanos()) / 1_000_000;
+    long earlierMillis = laneOrigin == null ? 0 : laneOrigin.exitAgeMillis();
+    return finalExit == null
+        ? 0
+        : earlierMillis + (System.nanoTime() - finalExit.atNanos()) / 1_000_000;
   }
 
   /** Reports the exit once the task's writes and result files are stored. */
@@ -776,6 +810,8 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
   void onHelperStatus(KeeperWorkload workload, HelperStatus status) {
     if (status instanceof HelperStatus.NotStarted failure) {
       onStartFailed(failure);
+    } else if (status instanceof HelperStatus.Peak peak) {
+      ownPeakBytes = peak.bytes();
     } else {
       onProgramStarted(workload);
     }
@@ -893,7 +929,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
 
       events.accept(
           new WorkloadEvent.Usage(
-              previousCpuMillis + usage.cpuMicros() / 1000,
+              Math.max(0, previousCpuMillis + usage.cpuMicros() / 1000),
               sizeOf(usage.rssBytes()),
               usage.processes(),
               usage.runnable()));

@@ -49,6 +49,9 @@ sealed interface HelperStatus {
   /** The dump was refused because it would exceed its limit, and the program keeps running. */
   record Oversized(long bytes) implements HelperStatus {}
 
+  /** The peak memory of a task that has taken a lane over. */
+  record Peak(long bytes) implements HelperStatus {}
+
   /** The program could not be started or restored. */
   record NotStarted(RefusalCode code, String reason) implements HelperStatus {}
 
@@ -63,6 +66,7 @@ sealed interface HelperStatus {
       case "held" -> new Held();
       case "staged" -> new Staged();
       case "echo" -> new Echo(number(argument));
+      case "peak" -> new Peak(number(argument));
       case "oversized" -> new Oversized(number(argument));
       case "copying", "copied", "uncopied" -> new Copy(keyword, argument);
       case "changed" -> {

@@ -340,7 +340,7 @@ public final class LiveWorkload extends CommandWorkload {
       }
       case HelperStatus.DumpFailed failure -> onDumpFailed(failure.reason());
       case HelperStatus.Oversized(var bytes) -> onDumpFailed(criu.sizeRefusal(bytes));
-      case HelperStatus.NotStarted failure -> onStartFailed(failure);
+      case HelperStatus.NotStarted _, HelperStatus.Peak _ -> super.onHelperStatus(workload, status);
     }
   }
 

@@ -3,6 +3,7 @@ package dev.mosey.node.host.guest;
 import dev.mosey.node.host.workload.HostHandoverState;
 import dev.mosey.node.host.workload.Workload;
 import dev.mosey.node.host.workload.WorkloadEvent;
+import dev.mosey.node.host.workload.WorkloadRequest;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostEffect;
 import dev.mosey.protocol.id.NodeName;
@@ -20,15 +21,20 @@ public sealed interface ProcessCommand {
 
   /**
    * Supplies the workload's factory once all blobs are local, or the failure that prevents a start.
+   *
+   * @param request the request that the factory would use, for a lane; may be null
    */
-  record Ready(Function<Consumer<WorkloadEvent>, Workload> factory, WorkloadEvent.Refused failure)
+  record Ready(
+      Function<Consumer<WorkloadEvent>, Workload> factory,
+      WorkloadRequest request,
+      WorkloadEvent.Refused failure)
       implements ProcessCommand {
     public static Ready of(Function<Consumer<WorkloadEvent>, Workload> factory) {
-      return new Ready(factory, /* failure= */ null);
+      return new Ready(factory, /* request= */ null, /* failure= */ null);
     }
 
     public static Ready refused(WorkloadEvent.Refused failure) {
-      return new Ready(/* factory= */ null, failure);
+      return new Ready(/* factory= */ null, /* request= */ null, failure);
     }
 
     public static Ready refused(RefusalCode code, String reason) {

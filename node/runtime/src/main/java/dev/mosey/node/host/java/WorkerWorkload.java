@@ -1,6 +1,7 @@
 package dev.mosey.node.host.java;
 
 import dev.mosey.node.host.workload.CommandLine;
+import dev.mosey.node.host.workload.CpuTime;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.ExitDisposition;
 import dev.mosey.node.host.workload.GuestFiles;
@@ -436,7 +437,7 @@ public final class WorkerWorkload implements Workload {
 
     @Override
     public void onExited(KeeperWorkload workload, WorkloadExit exit) {
-      long cpuMillis = (exit.userMicros() + exit.systemMicros()) / 1000;
+      long cpuMillis = CpuTime.toMillis(exit.userMicros() + exit.systemMicros());
       switch (detach()) {
         case REPORT_EXIT ->
             events.accept(

@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -26,9 +27,9 @@ public final class CommandLine {
   private CommandLine() {}
 
   /**
-   * Returns the command line that runs a script with its shebang interpreter, or {@code sh}. The
-   * submitted content is linked or copied under the script's original name, so that {@code $0} and
-   * error messages show that name.
+   * Returns the start of the command line that runs a script with its shebang interpreter, or
+   * {@code sh}. The submitted content is linked or copied under the script's original name, so that
+   * {@code $0} and error messages show that name.
    *
    * @param storedScript the stored script, readable by the job's user
    */
@@ -46,7 +47,7 @@ public final class CommandLine {
     }
     List<String> command = new ArrayList<>(interpreter(storedScript));
     command.add(request.visiblePath(script).toString());
-    command.addAll(of(request).subList(1, request.spec().command().size()));
+
     return command;
   }
 
@@ -85,11 +86,9 @@ public final class CommandLine {
         TaskEnvironment.of(request.spec(), request.environment(), account);
     environment.remove(ProgressPattern.VARIABLE); // Must not leak into nested submits.
     ProcessId id = request.id();
-    environment.put("MOSEY_ID", id.toString());
+
     environment.put("MOSEY_JOB", id.jobId().toString());
-    if (id.isElement()) {
-      environment.put("MOSEY_TASK", Integer.toString(id.task()));
-    }
+
     environment.put("MOSEY_HOME", id.home().toString());
     environment.put("MOSEY_HOST", host);
     if (request.spec().options().has(OptionKey.COPY_VIEW)) {
@@ -107,18 +106,33 @@ public final class CommandLine {
       environment.put(
           "MOSEY_SPREAD_MEMORY_MB", Long.toString((long) request.spec().resources().memoryMb()));
     }
-    environment.put("MOSEY_INCARNATION", Integer.toString(request.incarnation()));
+    environment.putAll(taskVariables(request));
     if (checkpointDirectory != null) {
       environment.put("MOSEY_CHECKPOINT_DIR", request.visiblePath(checkpointDirectory).toString());
     }
-    if (request.entry() != null) {
-      environment.put("MOSEY_ENTRY", request.entry());
-    }
+
     DeviceVariables.addTo(environment, request.devices());
     if (request.spec().slurm() != null) {
       addSlurmVariables(request, host, environment);
     }
     return environment;
+  }
+
+  /** Returns the variables in which the attempts of an array's tasks differ on one host. */
+  public static Map<String, String> taskVariables(WorkloadRequest request) {
+    Map<String, String> variables = new HashMap<>();
+    variables.put("MOSEY_ID", request.id().toString());
+    variables.put("MOSEY_INCARNATION", Integer.toString(request.incarnation()));
+    if (request.id().isElement()) {
+      variables.put("MOSEY_TASK", Integer.toString(request.id().task()));
+    }
+    if (request.entry() != null) {
+      variables.put("MOSEY_ENTRY", request.entry());
+    }
+    if (request.spec().slurm() != null) {
+      SlurmVariables.addTaskVariables(variables, request);
+    }
+    return variables;
   }
 
   /** Adds the Slurm variables whose values only the host knows. */

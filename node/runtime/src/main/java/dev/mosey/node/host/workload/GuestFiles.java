@@ -28,6 +28,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   JOB-ATTEMPT/       one guest's files: work, checkpoint, travels, images, script
+ *   lane_SESSION-N/    the same for a lane, and for the task that takes it over
  *   lent/USER-FILE/    in a shared cluster, a blob that this user's programs open by path
  *   undo-1/            in a shared cluster, the undo logs of this node's file servers
  *   snapshots-1/       in a shared cluster, the copies of installed software
@@ -40,6 +41,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class GuestFiles {
   private static final Logger LOG = LoggerFactory.getLogger(GuestFiles.class);
+
+  /** No task's ID contains an underscore. */
+  static final String LANE_PREFIX = "lane_";
+
   private static final String EXPOSED_DIRECTORY = "lent";
   private static final String IMAGES_DIRECTORY = "images";
   private static final String STEP_SOCKET = "steps.sock";
@@ -50,6 +55,7 @@ public final class GuestFiles {
   private final Path root;
   private final BlobStore blobs;
   private final AtomicLong exposedCount = new AtomicLong();
+  private final AtomicLong laneCount = new AtomicLong();
 
   public GuestFiles(Users users, Path root, BlobStore blobs) {
     this.users = users;
@@ -64,6 +70,19 @@ public final class GuestFiles {
   /** Returns the guest's directory, which may not exist yet. */
   public Path directoryOf(ProcessId id, int incarnation) {
     return root.resolve(id + "-" + incarnation);
+  }
+
+  /** Returns a directory name that no lane of any session has had. */
+  public Path newLaneDirectory(long session) {
+    return root.resolve(LANE_PREFIX + session + "-" + laneCount.incrementAndGet());
+  }
+
+  /** Returns the directory of a guest that the previous daemon has handed over. */
+  public Path directoryOf(HostHandoverState.GuestState state) {
+    String lane = state.body().lane();
+    return lane == null
+        ? directoryOf(state.guest().id(), state.guest().incarnation())
+        : root.resolve(lane);
   }
 
   /** Returns the directory for pre-copied base images. */

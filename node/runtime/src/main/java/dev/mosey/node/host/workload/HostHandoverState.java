@@ -81,6 +81,7 @@ public record HostHandoverState(
    * @param stderr the same for stderr
    * @param mount the ID of the mount of the home's files, or null
    * @param lastingSets the instruction sets of a live job's own programs
+   * @param lane the directory of the lane that the task has taken over, or null
    */
   public record WorkloadState(
       long body,
@@ -92,10 +93,11 @@ public record HostHandoverState(
       long stdout,
       long stderr,
       String mount,
-      @JsonInclude(JsonInclude.Include.NON_DEFAULT) long lastingSets) {
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) long lastingSets,
+      @JsonInclude(JsonInclude.Include.NON_NULL) String lane) {
     /** Creates the state of a workload that has not exited. */
     public WorkloadState(long workload, long pid, long cpuMillis) {
-      this(workload, pid, cpuMillis, null, false, 0, 0, 0, null, 0);
+      this(workload, pid, cpuMillis, null, false, 0, 0, 0, null, 0, null);
     }
   }
 

@@ -79,6 +79,10 @@ public final class MountedFiles {
             program);
   }
 
+  public TaskMount taskMount() {
+    return taskMount;
+  }
+
   public String mountId() {
     return ownsTaskMount ? taskMount.mount().id() : null;
   }

@@ -16,7 +16,7 @@ import java.util.Map;
 final class SlurmVariables {
   private SlurmVariables() {}
 
-  static void addTo(Map<String, String> environment, WorkloadRequest request, String host) {
+  static void addTaskVariables(Map<String, String> environment, WorkloadRequest request) {
     ProcessId id = request.id();
     String jobNumber = Long.toString(TaskNumber.of(id, request.spec()));
     environment.put("SLURM_JOB_ID", jobNumber);
@@ -25,6 +25,12 @@ final class SlurmVariables {
       environment.put("SLURM_ARRAY_JOB_ID", Long.toString(TaskNumber.ofJob(id, request.spec())));
       environment.put("SLURM_ARRAY_TASK_ID", Integer.toString(id.task()));
     }
+    if (request.incarnation() > 1) {
+      environment.put("SLURM_RESTART_COUNT", Integer.toString(request.incarnation() - 1));
+    }
+  }
+
+  static void addTo(Map<String, String> environment, WorkloadRequest request, String host) {
     environment.put("SLURMD_NODENAME", host);
     put(environment, host, "TOPOLOGY_ADDR");
     put(environment, "node", "TOPOLOGY_ADDR_PATTERN");
@@ -32,9 +38,7 @@ final class SlurmVariables {
     // Distributed programs derive their rendezvous address from the node list, so use the hostname.
     environment.put("SLURM_JOB_NODELIST", hostname());
     environment.put("SLURM_NODELIST", hostname());
-    if (request.incarnation() > 1) {
-      environment.put("SLURM_RESTART_COUNT", Integer.toString(request.incarnation() - 1));
-    }
+
     addAllocation(environment, request.spec());
     List<String> gpus = request.devices().getOrDefault(Resources.GPU, List.of());
     if (!gpus.isEmpty()) {

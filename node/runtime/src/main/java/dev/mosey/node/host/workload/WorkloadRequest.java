@@ -2,6 +2,7 @@ package dev.mosey.node.host.workload;
 
 import dev.mosey.node.keeper.KeeperWorkload;
 import dev.mosey.node.software.JobSoftware;
+import dev.mosey.policy.host.HostEffect.StartWorkload;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
@@ -36,6 +37,27 @@ public record WorkloadRequest(
     Path directory,
     MountedFiles.MountRequest files,
     JobSoftware.View snapshot) {
+
+  /** Returns this request for another task of the same array, or for another directory. */
+  public WorkloadRequest forTask(StartWorkload task, Path taskDirectory) {
+    return new WorkloadRequest(
+        task.id(),
+        task.incarnation(),
+        task.spec(),
+        image,
+        task.entry(),
+        environment,
+        cwd,
+        devices,
+        taskDirectory,
+        files,
+        snapshot);
+  }
+
+  /** True for a lane, and for the task that has taken it over. */
+  public boolean hasLaneDirectory() {
+    return directory.getFileName().toString().startsWith(GuestFiles.LANE_PREFIX);
+  }
 
   /** Returns the path under which the program finds a file of this host. */
   public Path visiblePath(Path path) {

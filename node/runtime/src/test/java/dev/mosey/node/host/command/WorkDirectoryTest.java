@@ -144,7 +144,7 @@ class WorkDirectoryTest {
     Files.writeString(workDirectory.resolve("out"), "made before");
     fixture.adopt(
         HostSpecs.staged(null, List.of("out"), "echo again >out"),
-        new HostHandoverState.WorkloadState(0, 0, 7, Exit.code(4), true, 0, 0, 0, null, 0));
+        new HostHandoverState.WorkloadState(0, 0, 7, Exit.code(4), true, 0, 0, 0, null, 0, null));
     WorkloadExited exitEvent = fixture.await(WorkloadExited.class);
     assertThat(exitEvent.exit()).isEqualTo(Exit.code(4));
     assertThat(listFiles(exitEvent.files())).containsExactly("out=made before");

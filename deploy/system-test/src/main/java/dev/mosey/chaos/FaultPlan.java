@@ -40,6 +40,7 @@ final class FaultPlan {
           "StopWorkload",
           "KillWorkload",
           "SetLease",
+          "StartBatch",
           "SpoolPut",
           "SpoolDrop",
           "MigrationFinished");

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -38,6 +39,20 @@ final class LoadGenerator implements Runnable {
   private static final int RESUBMIT_COUNT = 20;
   private static final double CANCEL_PROBABILITY = 0.06;
   private static final double ARRAY_PROBABILITY = 0.1;
+
+  /** Such arrays run in lanes, from which their few longer tasks are promoted. */
+  private static final double SHORT_ARRAY_PROBABILITY = 0.03;
+
+  private static final int SHORT_ARRAY_SIZE = 150;
+  private static final Set<Kind> SHORT_ARRAY_KINDS =
+      EnumSet.of(
+          Kind.LIVE,
+          Kind.RESTART,
+          Kind.SUSPENDING,
+          Kind.EXTENDING,
+          Kind.MOUNTED,
+          Kind.MOUNTED_LIVE);
+
   private static final double DEPENDENCY_PROBABILITY = 0.15;
 
   /** The probability per loop iteration of migrating, checkpointing or freezing a task. */
@@ -268,7 +283,11 @@ final class LoadGenerator implements Runnable {
   private Map<String, Object> buildRequest(Submission submission) {
     Kind kind = submission.kind;
     int steps = submission.steps;
-    List<String> arguments = List.of(jobFiles.log.toString(), Integer.toString(steps), "0.1");
+    List<String> arguments =
+        List.of(
+            jobFiles.log.toString(),
+            Integer.toString(steps),
+            submission.taskCount == SHORT_ARRAY_SIZE ? "short" : "0.1");
     Map<String, Object> request = new HashMap<>();
     request.put("cwd", "/");
     request.put("name", "witness-" + kind.name().toLowerCase(Locale.ROOT) + "-" + steps);
@@ -398,6 +417,10 @@ final class LoadGenerator implements Runnable {
             ? KINDS
             : Stream.concat(KINDS.stream(), MOUNTING_KINDS.stream()).toList();
     Kind kind = kinds.get(random.nextInt(kinds.size()));
+    if (SHORT_ARRAY_KINDS.contains(kind) && random.nextDouble() < SHORT_ARRAY_PROBABILITY) {
+      return new Submission(
+          key, node, kind, 1, SHORT_ARRAY_SIZE, /* shouldCancel= */ true, /* dependency= */ null);
+    }
     return new Submission(key, node, kind, steps, taskCount, shouldCancel, dependency);
   }
 
@@ -448,6 +471,11 @@ final class LoadGenerator implements Runnable {
     if (submission.shouldCancel) {
       Chaos.pause(CANCEL_DELAY_MILLIS_PER_STEP * submission.steps);
       cancel(tasks.getFirst());
+      // These requests race with the lanes.
+      for (int i = 0; tasks.size() == SHORT_ARRAY_SIZE && i < tasks.size() - 10; i += 10) {
+        Chaos.pause(RETRY_MILLIS / 2);
+        cancel(tasks.get(i + 10));
+      }
     }
   }
 

@@ -14,7 +14,8 @@ import java.util.Locale;
 final class WitnessLog {
   /**
    * A job that logs its own progress. Arguments: the log file, the number of steps, the seconds per
-   * step, and optionally the exit status to fail with.
+   * step ("short": none, except in one task of a hundred), and optionally the exit status to fail
+   * with.
    *
    * <p>A lock detects concurrent attempts. A checkpointing job may hold it for a second after its
    * lease expired, if it was killed during a write to a stalled disk. A live job takes the lock
@@ -29,6 +30,7 @@ final class WitnessLog {
   static final String SCRIPT =
       """
       log=$1; steps=$2; pause=$3; status=${4:-0}
+      case $pause.${MOSEY_TASK:-} in short.*17) pause=0.3 ;; short.*) pause=0 ;; esac
       say() {
         read -r clock rest </proc/uptime
         echo "$clock $1 $MOSEY_ID $MOSEY_INCARNATION $MOSEY_HOST $2" >>"$log"

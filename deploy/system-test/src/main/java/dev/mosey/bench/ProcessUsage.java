@@ -13,20 +13,14 @@ final class ProcessUsage {
   private static final double TICK_MILLIS = 10;
 
   private static final int UTIME_FIELD = 11;
-  private static final int CUTIME_FIELD = 13;
+
   private static final int CSTIME_FIELD = 14;
 
   private ProcessUsage() {}
 
   /** Returns the CPU time of the processes, their descendants and their reaped children. */
   static double cpuMillis(List<ProcessHandle> roots) {
-    return withDescendants(roots).mapToDouble(process -> cpuTicks(process, UTIME_FIELD)).sum()
-        * TICK_MILLIS;
-  }
-
-  /** Returns the CPU time of the finished programs that this JVM has started. */
-  static double reapedChildrenCpuMillis() {
-    return cpuTicks(ProcessHandle.current(), CUTIME_FIELD) * TICK_MILLIS;
+    return withDescendants(roots).mapToDouble(ProcessUsage::cpuTicks).sum() * TICK_MILLIS;
   }
 
   /** Returns the resident memory of the processes and their descendants. */
@@ -38,13 +32,13 @@ final class ProcessUsage {
     return roots.stream().flatMap(root -> Stream.concat(Stream.of(root), root.descendants()));
   }
 
-  private static double cpuTicks(ProcessHandle process, int firstField) {
+  private static double cpuTicks(ProcessHandle process) {
     return readProcFile(process, "stat")
         .map(
             stat -> {
               String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
               long ticks = 0;
-              for (int field = firstField; field <= CSTIME_FIELD; field++) {
+              for (int field = UTIME_FIELD; field <= CSTIME_FIELD; field++) {
                 ticks += Long.parseLong(fields[field]);
               }
               return (double) ticks;

@@ -1,219 +1,155 @@
 package dev.mosey.bench;
 
-import dev.mosey.machines.TestbedException;
+import dev.mosey.machines.Machine;
+import dev.mosey.machines.Shell;
+import dev.mosey.machines.Testbed;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.function.DoubleSupplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the throughput of no-op commands, as one array and as individual jobs, on new and on
- * warm daemons. The baselines, in interleaved runs, are {@code xargs -P2}, task-spooler and GNU
- * parallel. One node matches their two slots; three nodes add the cost of coordination.
+ * Measures arrays of short tasks as users submit them: with {@code mosq}, from a home directory, on
+ * three separate machines with the recommended tunes. Every system runs the same command line with
+ * one argument, and each sample is followed by one of {@code xargs -P2}, the floor.
  */
+@NullMarked
 final class ThroughputBench {
   private static final String NAME = "throughput";
-  private static final int COLD_ROUNDS = 3;
-  private static final int WARMUP_ROUNDS = 2;
-  private static final int ROUNDS = 5;
-  private static final int ARRAY_SIZE = 2000;
-  private static final int CLIENTS = 8;
-
-  private final BenchReport report;
-  private final int taskCount;
-  private final String prefix;
-  private BenchCluster cluster;
-  private int nextSocketId;
-
-  private ThroughputBench(BenchReport report, int taskCount, String prefix) {
-    this.report = report;
-    this.taskCount = taskCount;
-    this.prefix = prefix;
-  }
+  private static final String NO_OP = "/bin/true";
+  private static final int TASKS = 5_000;
 
   private interface Runner {
-    /** Runs {@code count} no-op commands and waits for them. */
-    void run(int count) throws Exception;
+    void run(int count) throws IOException;
   }
 
-  /** One way to run the commands, with its samples. */
-  private record Variant(
-      String name,
-      Runner runner,
-      int count,
-      DoubleSupplier cpuClock,
-      Measurements rates,
-      Measurements cpuTimes) {
-    Variant(String name, Runner runner, int count, DoubleSupplier cpuClock) {
-      this(name, runner, count, cpuClock, new Measurements(), new Measurements());
-    }
+  /**
+   * A scheduler to compare with.
+   *
+   * @param check a shell command that succeeds if it is installed
+   * @param divisor reduces the number of tasks for a slow one
+   */
+  private record PeerKind(String name, String check, int divisor) {}
 
-    void sample() throws Exception {
-      double cpuBefore = cpuClock.getAsDouble();
-      long startNanos = System.nanoTime();
-      runner.run(count);
-      rates.add(count * 1e9 / (System.nanoTime() - startNanos));
-      cpuTimes.add((cpuClock.getAsDouble() - cpuBefore) / count);
-    }
+  private static final List<PeerKind> PEERS =
+      List.of(
+          new PeerKind("Ray", "python3 -c 'import ray'", 1),
+          new PeerKind("Dask", "python3 -c 'import distributed'", 1),
+          new PeerKind("pueue", "command -v pueued", 50),
+          new PeerKind("Nomad", "command -v nomad", 250));
+
+  private final BenchReport report;
+  private final Shell shell;
+  private final int taskCount;
+  private final int rounds;
+
+  private ThroughputBench(BenchReport report, Shell shell, boolean isQuick) {
+    this.report = report;
+    this.shell = shell;
+    this.taskCount = isQuick ? TASKS / 50 : TASKS;
+    this.rounds = isQuick ? 1 : 5;
   }
 
-  static void run(Path distribution, boolean quick, BenchReport report) throws Exception {
-    new HomeThroughputBench(report, quick).run(distribution);
-    for (int nodeCount : List.of(1, 3)) {
-      ThroughputBench bench =
-          new ThroughputBench(
-              report, quick ? ARRAY_SIZE / 10 : ARRAY_SIZE, nodeCount == 1 ? "one node: " : "");
-      bench.measure(distribution, nodeCount, quick);
-    }
-  }
-
-  /** Starts a cluster for each cold sample, and keeps the last one for the warm samples. */
-  private void measure(Path distribution, int nodeCount, boolean quick) throws Exception {
-    Variant array =
-        new Variant(
-            "cold array", count -> cluster.runNoOpArray(count), taskCount, this::clusterCpuMillis);
-    Variant xargs = xargs();
-    int rounds = quick ? 1 : COLD_ROUNDS;
-    for (int round = 1; round <= rounds; round++) {
-      report.step(prefix + "cold round", round, rounds);
-      try (BenchCluster newCluster = new BenchCluster(distribution, nodeCount)) {
-        cluster = newCluster;
-        array.sample();
-        xargs.sample();
-        if (round == rounds) {
-          reportMedians(array);
-          reportRatio("cold array, rate", array.rates, xargs.rates, "> 0.7");
-          measureWarm(quick ? 0 : WARMUP_ROUNDS, quick ? 1 : ROUNDS);
-        }
-      }
-    }
-  }
-
-  private void measureWarm(int warmupRounds, int rounds) throws Exception {
-    Variant array =
-        new Variant("one array", cluster::runNoOpArray, taskCount, this::clusterCpuMillis);
-    Variant jobs =
-        new Variant("one by one", this::runIndividualJobs, taskCount / 2, this::clusterCpuMillis);
-    Variant xargs = xargs();
-    List<Variant> variants = new ArrayList<>(List.of(array, xargs, jobs));
-    // The jobs of task-spooler detach from their parent, so their CPU time cannot be counted.
-    addIfInstalled(
-        variants,
-        "tsp",
-        new Variant(
-            "baseline: task-spooler", this::runTaskSpooler, taskCount / 10, () -> Double.NaN));
-    addIfInstalled(
-        variants,
-        "parallel",
-        new Variant(
-            "baseline: GNU parallel",
-            count -> runForEachLine(count, "parallel", "--plain", "-j2", "/bin/true"),
-            taskCount / 4,
-            ProcessUsage::reapedChildrenCpuMillis));
-    for (int round = 1; round <= warmupRounds; round++) {
-      report.step(prefix + "warm-up round", round, warmupRounds);
-      cluster.runNoOpArray(array.count);
-      runIndividualJobs(jobs.count);
-    }
-    for (int round = 1; round <= rounds; round++) {
-      report.step(prefix + "warm round", round, rounds);
-      for (Variant variant : variants) {
-        variant.sample();
-      }
-    }
-    variants.forEach(this::reportMedians);
-    reportRatio("one array, rate", array.rates, xargs.rates, "> 0.85");
-    reportRatio("one array, CPU time", array.cpuTimes, xargs.cpuTimes, "< 1.3");
-  }
-
-  private Variant xargs() {
-    return new Variant(
-        "baseline: xargs -P2",
-        count -> runForEachLine(count, "xargs", "-P2", "-n1", "/bin/true"),
-        taskCount,
-        ProcessUsage::reapedChildrenCpuMillis);
-  }
-
-  private void addIfInstalled(List<Variant> variants, String program, Variant variant) {
-    if (isOnPath(program)) {
-      variants.add(variant);
-    } else {
-      report.add(BenchResult.absent(NAME, prefix + variant.name + " (not installed)"));
-    }
-  }
-
-  private void reportMedians(Variant variant) {
-    String name = prefix + variant.name;
-    int samples = variant.rates.count();
-    report.add(new BenchResult(NAME, name, variant.rates.median(), "/s", samples));
-    report.add(
-        new BenchResult(NAME, name + ", CPU per job", variant.cpuTimes.median(), "ms", samples));
-  }
-
-  private void reportRatio(String name, Measurements mosey, Measurements xargs, String target) {
-    double ratio = mosey.median() / xargs.median();
-    report.add(
-        new BenchResult(NAME, prefix + name + " / xargs", ratio, "x", target, mosey.count()));
-  }
-
-  private double clusterCpuMillis() {
-    return ProcessUsage.cpuMillis(cluster.daemons());
-  }
-
-  private void runIndividualJobs(int count) throws Exception {
-    List<Future<String>> ids = new ArrayList<>();
-    try (ExecutorService clients = Executors.newFixedThreadPool(CLIENTS)) {
-      for (int i = 0; i < count; i++) {
-        String node = cluster.nodeNames().get(i % cluster.nodeNames().size());
-        ids.add(
-            clients.submit(
-                () ->
-                    cluster
-                        .post(node, "jobs", Map.of("command", List.of("true"), "cwd", "/"))
-                        .path("id")
-                        .asText()));
-      }
-    }
-    for (Future<String> future : ids) {
-      String id = future.get();
-      String home = id.substring(0, id.indexOf('.'));
-      cluster.await(id, () -> cluster.get(home, "jobs/" + id).hasNonNull("ended"));
-    }
-  }
-
-  static void runForEachLine(int count, String... command)
+  static void run(Path distribution, boolean isQuick, BenchReport report)
       throws IOException, InterruptedException {
-    Process process = new ProcessBuilder(command).start();
-    try (OutputStream in = process.getOutputStream()) {
-      in.write("x\n".repeat(count).getBytes(StandardCharsets.US_ASCII));
-    }
-    if (process.waitFor() != 0) {
-      throw new TestbedException(command[0] + " failed");
+    try (Testbed testbed =
+        new Testbed(distribution, Machine.named(List.of("alpha", "beta", "gamma")))) {
+      if (!testbed.hasMachines() || !testbed.machines().hasFuse()) {
+        report.add(BenchResult.absent(NAME, "arrays (needs user namespaces and FUSE)"));
+        return;
+      }
+      testbed.useSmallSnapshots();
+      testbed.start();
+      testbed.setRecommendedTunes();
+      testbed.awaitSnapshots();
+      new ThroughputBench(report, testbed.shell("alpha"), isQuick).measureAll();
     }
   }
 
-  private void runTaskSpooler(int count) throws IOException, InterruptedException {
-    Path socket = cluster.directory().resolve("tsp-" + nextSocketId++);
-    String script =
-        "tsp -S 2; i=0; while [ $i -lt %d ]; do tsp -n true >/dev/null; i=$((i+1)); done;"
-            + " tsp -w; tsp -K";
-    script = script.formatted(count);
-    ProcessBuilder builder = new ProcessBuilder("sh", "-c", script);
-    builder.environment().put("TS_SOCKET", socket.toString());
-    builder.redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD);
-    builder.start().waitFor();
+  private void measureAll() throws IOException, InterruptedException {
+    shell.run("sh", "-c", "printf '#!/bin/sh\\n' >~/job && chmod +x ~/job");
+    measure("the first array", NO_OP, array(NO_OP), taskCount, 1, "> 0.35");
+    array(NO_OP).run(2 * taskCount);
+    double rate = measureArray("no-op, warm", NO_OP, "> 0.7");
+    measureArray("a line of output", "/bin/echo", "> 0.35");
+    measureArray("a script in the home directory", "~/job", "> 0.35");
+    measureArray("one result file each", "sh -c 'echo >result.$0.$MOSEY_TASK'", "> 0.25");
+    if (Peer.isInstalled("parallel --version")) {
+      measure(
+          "baseline: GNU parallel",
+          NO_OP,
+          forEachLine("parallel --plain -j2 " + NO_OP),
+          taskCount / 10,
+          rounds,
+          /* target= */ null);
+    } else {
+      report.add(BenchResult.absent(NAME, "baseline: GNU parallel (not installed)"));
+    }
+    for (PeerKind peer : PEERS) {
+      measurePeer(peer, rate);
+    }
   }
 
-  private static boolean isOnPath(String program) {
-    return List.of(System.getenv("PATH").split(":")).stream()
-        .anyMatch(folder -> Files.isExecutable(Path.of(folder, program)));
+  private void measurePeer(PeerKind kind, double moseyRate)
+      throws IOException, InterruptedException {
+    String name = "baseline: " + kind.name();
+    if (!Peer.isInstalled(kind.check())) {
+      report.add(BenchResult.absent(NAME, name + " (not installed)"));
+      return;
+    }
+    int count = Math.max(2, taskCount / kind.divisor());
+    try (Peer peer = new Peer(kind.name(), List.of(NO_OP, "1"))) {
+      peer.run(count);
+      double rate = measure(name, NO_OP, peer::run, count, rounds, /* target= */ null);
+      report.add(
+          new BenchResult(
+              NAME, "no-op, warm / " + kind.name(), moseyRate / rate, "x", "> 1", rounds));
+    }
+  }
+
+  private double measureArray(String name, String command, String target) throws IOException {
+    return measure(name, command, array(command), taskCount, rounds, target);
+  }
+
+  private Runner array(String command) {
+    return count -> runInNewDirectory("mosq submit --wait -a 1-" + count + " -- " + command + " 1");
+  }
+
+  private Runner forEachLine(String command) {
+    return count -> runInNewDirectory("seq " + count + " | " + command);
+  }
+
+  private void runInNewDirectory(String script) {
+    shell.run("sh", "-c", "cd $(mktemp -d -p ~) && " + script);
+  }
+
+  /**
+   * Reports the median rate and the median of its ratios to {@code xargs}, and returns the rate.
+   */
+  private double measure(
+      String name, String command, Runner runner, int count, int samples, @Nullable String target)
+      throws IOException {
+    Measurements rates = new Measurements();
+    Measurements xargsRates = new Measurements();
+    Measurements ratios = new Measurements();
+    for (int round = 1; round <= samples; round++) {
+      report.step(name + ", round", round, samples);
+      double rate = rateOf(runner, count);
+      double xargsRate = rateOf(forEachLine("xargs -P2 -n1 " + command), taskCount / 2);
+      rates.add(rate);
+      xargsRates.add(xargsRate);
+      ratios.add(rate / xargsRate);
+    }
+    report.add(new BenchResult(NAME, name, rates.median(), "/s", samples));
+    report.add(new BenchResult(NAME, name + ", its xargs", xargsRates.median(), "/s", samples));
+    report.add(new BenchResult(NAME, name + " / xargs", ratios.median(), "x", target, samples));
+    return rates.median();
+  }
+
+  private static double rateOf(Runner runner, int count) throws IOException {
+    long startNanos = System.nanoTime();
+    runner.run(count);
+    return count * 1e9 / (System.nanoTime() - startNanos);
   }
 }

@@ -63,8 +63,7 @@ class BenchIT {
           .containsEntry("idle", new TreeSet<>(java.util.List.of("< 1", "< 220", "< 5000")))
           .containsEntry("start", new TreeSet<>(java.util.List.of("< 10")))
           .containsEntry(
-              "throughput",
-              new TreeSet<>(java.util.List.of("< 1.3", "> 0.7", "> 0.85", "> 80", "> 98")))
+              "throughput", new TreeSet<>(java.util.List.of("> 0.25", "> 0.35", "> 0.7")))
           .containsEntry("moves", new TreeSet<>(java.util.List.of("< 20", "< 50", "< 500")));
     }
   }

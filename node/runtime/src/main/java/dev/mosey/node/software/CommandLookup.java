@@ -2,6 +2,7 @@ package dev.mosey.node.software;
 
 import dev.mosey.node.user.UserPath;
 import dev.mosey.policy.script.SearchPath;
+import dev.mosey.policy.script.ShellVariables;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -9,11 +10,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Finds the files that the words of a job's scripts name, for {@link JobScanner}; blocks. */
@@ -21,12 +19,12 @@ final class CommandLookup {
   private static final int NAMES_MAX = 1_000;
   private static final int DIRECTORIES_MAX = 8;
 
-  /** The expansions whose values are known without running the script. */
-  private static final Pattern PREFIX =
-      Pattern.compile("(?:~|\\$\\{?(HOME|PWD|SLURM_SUBMIT_DIR)(?::-[^}]*+)?}?)(?=/|$)");
+  /** The variables that scripts do not change. */
+  private static final List<String> FIXED_VARIABLES = List.of("HOME", "SLURM_SUBMIT_DIR");
 
   private final Path cwd;
   private final Map<String, String> environment;
+  private final ShellVariables variables = ShellVariables.partial(Map.of("PWD", "."));
   private final Map<String, Optional<Path>> programs = new HashMap<>();
 
   /** The possible current directories, newest first. A subshell's cd does not last. */
@@ -39,17 +37,15 @@ final class CommandLookup {
     this.cwd = cwd;
     this.environment = environment;
     directories.add(cwd.toString());
+    FIXED_VARIABLES.forEach(
+        name ->
+            Optional.ofNullable(environment.get(name))
+                .ifPresent(value -> variables.set(name, value)));
   }
 
-  /** Expands the home, current or submission directory at the start of a word. */
+  /** Expands the home, current or submission directory. */
   String expand(String word) {
-    Matcher prefix = PREFIX.matcher(word);
-    if (!prefix.lookingAt()) {
-      return word;
-    }
-    String variable = Objects.requireNonNullElse(prefix.group(1), "HOME");
-    return (variable.equals("PWD") ? "." : environment.getOrDefault(variable, prefix.group()))
-        + word.substring(prefix.end());
+    return variables.expand(word);
   }
 
   /** Returns false if the current directory is now unknown. */

@@ -1,10 +1,10 @@
 package dev.mosey.node.gateway.submit;
 
 import dev.mosey.node.software.JobScanner;
-import dev.mosey.policy.files.OutsidePaths;
 import dev.mosey.policy.script.JobScan;
 import dev.mosey.policy.script.ShellCommand;
 import dev.mosey.policy.script.ShellScript;
+import dev.mosey.policy.script.ShellVariables;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -34,13 +33,7 @@ final class Activations {
   private static final int DIRECTORIES_MAX = 50;
   private static final int LOOKUPS_MAX = 10_000;
 
-  private static final Pattern VARIABLE =
-      Pattern.compile("\\$(\\w++)|\\$\\{(\\w++)(?::?[-=]([^{}]*+)|:?\\?[^{}]*+)?}");
-  private static final Pattern TILDE = Pattern.compile("(?<=^|[=:])~(?=/|$)");
   private static final Pattern ASSIGNMENT = Pattern.compile("(?s)([A-Za-z_]\\w*+)=(.*)");
-
-  /** Scripts nearly always compute their own directory, as in {@code $(dirname "$0")/env.sh}. */
-  private static final Pattern COMPUTED_DIRECTORY = Pattern.compile("^\\$(\\w*+|\\{[^{}]*+})(/|$)");
 
   private static final Pattern NAMED_ENVIRONMENT = Pattern.compile("/envs/([^/]++)/bin(/|$)");
   private static final Set<String> LIBRARY_VARIABLES =
@@ -57,7 +50,7 @@ final class Activations {
   record Target(Set<String> names, List<Path> paths) {}
 
   private final Predicate<Path> isIgnored;
-  private final Map<String, String> variables;
+  private final ShellVariables variables;
   private final Set<Path> directories = new LinkedHashSet<>();
   private final Set<Path> sourcedFiles = new LinkedHashSet<>();
   private final Set<Path> libraries = new LinkedHashSet<>();
@@ -75,8 +68,9 @@ final class Activations {
    */
   Activations(Path cwd, Map<String, String> variables, JobScan scan, Predicate<Path> isIgnored) {
     this.isIgnored = isIgnored;
-    this.variables = new HashMap<>(variables);
-    this.variables.remove("PWD");
+    Map<String, String> initial = new HashMap<>(variables);
+    initial.remove("PWD");
+    this.variables = ShellVariables.complete(initial);
     directories.add(cwd);
     words.addAll(scan.ownWords());
     remaining = new ArrayDeque<>(scan.ownCommands());
@@ -104,7 +98,7 @@ final class Activations {
   }
 
   private void addCommand(ShellCommand command) {
-    List<String> line = command.words().stream().map(this::expand).toList();
+    List<String> line = command.words().stream().map(variables::expand).toList();
     words.addAll(line);
     Stream.concat(command.assignments().stream(), command.words().stream()).forEach(this::assign);
     if (line.size() > 1 && List.of("source", ".").contains(command.name())) {
@@ -129,14 +123,14 @@ final class Activations {
       return;
     }
     String name = assignment.group(1);
-    String value = expand(assignment.group(2));
+    String value = variables.expand(assignment.group(2));
     if (name.equals("PATH") || LIBRARY_VARIABLES.contains(name)) {
       String earlierValue = "\\$" + name + "\\b|\\$\\{" + name + "\\b[^{}]*+}";
-      Stream.of(expand(assignment.group(2).replaceAll(earlierValue, "")).split(":"))
+      Stream.of(variables.expand(assignment.group(2).replaceAll(earlierValue, "")).split(":"))
           .filter(entry -> entry.contains("/"))
           .forEach(entry -> addSearchEntry(entry, LIBRARY_VARIABLES.contains(name)));
     }
-    variables.put(name, value);
+    variables.set(name, value);
     words.add(value);
   }
 
@@ -225,7 +219,7 @@ final class Activations {
 
   /** Finds a path in each directory that the job may be in, or that holds a script. */
   private List<Path> lookUp(String value) {
-    String path = COMPUTED_DIRECTORY.matcher(value).replaceFirst("");
+    String path = ShellVariables.withoutComputedDirectory(value);
     if (!ShellCommand.isLiteral(path) || lookupsLeft < 0) {
       return List.of();
     }
@@ -236,21 +230,5 @@ final class Activations {
             .toList();
     lookupsLeft -= paths.size();
     return paths.stream().filter(found -> UserFiles.exists(found, "")).toList();
-  }
-
-  private String expand(String word) {
-    return VARIABLE
-        .matcher(TILDE.matcher(OutsidePaths.expandOwnHome(word, variables)).replaceAll("\\${HOME}"))
-        .replaceAll(variable -> Matcher.quoteReplacement(valueOf(variable)));
-  }
-
-  /** Leaves lists such as {@code $PATH} as they are, because the job uses few of their entries. */
-  private String valueOf(MatchResult variable) {
-    String value = variables.get(Objects.requireNonNullElse(variable.group(1), variable.group(2)));
-    if (value != null && bytesLeft >= 0) {
-      bytesLeft -= value.length();
-      return value.contains(":") ? variable.group() : value;
-    }
-    return variable.group(3) == null ? variable.group() : expand(variable.group(3));
   }
 }

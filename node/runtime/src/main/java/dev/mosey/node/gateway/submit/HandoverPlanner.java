@@ -17,6 +17,7 @@ import dev.mosey.policy.files.OutsidePaths;
 import dev.mosey.policy.files.PathPatterns;
 import dev.mosey.policy.partner.Partners;
 import dev.mosey.policy.script.JobScan;
+import dev.mosey.policy.script.PathWords;
 import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.DirectoryOrigin;
@@ -280,7 +281,7 @@ public final class HandoverPlanner {
         .flatMap(name -> Stream.of(environment.getOrDefault(name, "").split(":")))
         .filter(directory -> directory.startsWith("/"))
         .forEach(plan::probe);
-    OutsidePaths.candidates(software.words(), environment).stream()
+    PathWords.candidates(software.words(), environment).stream()
         .flatMap(word -> UserFiles.resolve(Path.of(spec.cwd()), word))
         .forEach(path -> plan.prefetch(path.toString()));
   }

@@ -4,6 +4,7 @@ import dev.mosey.node.gateway.query.NodeBlobs;
 import dev.mosey.node.keeper.Keepers;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.files.OutsidePaths;
+import dev.mosey.policy.script.PathWords;
 import dev.mosey.policy.script.JobScan;
 import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.id.NodeName;
@@ -97,7 +98,7 @@ final class OutsidePathCheck {
     UsedPaths used = new UsedPaths(Path.of(spec.cwd()), provided);
     used.add(Path.of(spec.cwd()));
 
-    OutsidePaths.candidates(texts, environment).forEach(word -> used.add(Path.of(word)));
+    PathWords.candidates(texts, environment).forEach(word -> used.add(Path.of(word)));
     if (!ExportRules.isSystemDirectory(spec.cwd())) {
       used.addLinksOfWorkingDirectory();
     }

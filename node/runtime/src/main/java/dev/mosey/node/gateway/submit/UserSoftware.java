@@ -7,8 +7,9 @@ import static dev.mosey.node.gateway.submit.UserFiles.resolve;
 
 import dev.mosey.node.gateway.submit.Activations.Target;
 import dev.mosey.policy.files.ExportRules;
-import dev.mosey.policy.files.OutsidePaths;
 import dev.mosey.policy.script.JobScan;
+import dev.mosey.policy.script.PathWords;
+import dev.mosey.policy.script.ShellVariables;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -81,7 +82,7 @@ final class UserSoftware {
     shellVariables.putIfAbsent("HOME", home.toString());
     Activations activations = new Activations(cwd, shellVariables, scan, this::isSetUpFile);
     allWords = activations.words();
-    Stream.concat(namedPaths.stream(), OutsidePaths.candidates(allWords, variables).stream())
+    Stream.concat(namedPaths.stream(), PathWords.candidates(allWords, variables).stream())
         .flatMap(this::environmentOf)
         .forEach(this::addEnvironment);
     addTargets(activations.targets(), variables);
@@ -128,10 +129,7 @@ final class UserSoftware {
   /** Splits a list of paths. A path with R's %p or %v is reduced to the directory above it. */
   private Stream<Path> paths(String list) {
     return Stream.of(list.split(":"))
-        .map(
-            path ->
-                path.replaceFirst(
-                    "^(~|\\$\\{?HOME}?)(?=/)", Matcher.quoteReplacement(home.toString())))
+        .map(ShellVariables.partial(Map.of("HOME", home.toString()))::expand)
         .map(path -> path.replaceFirst("/[^/]*%.*", ""))
         .filter(path -> !path.isEmpty())
         .flatMap(path -> resolve(cwd, path))

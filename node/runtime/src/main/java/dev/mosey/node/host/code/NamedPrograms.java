@@ -4,6 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
+import dev.mosey.policy.script.PathWords;
+import dev.mosey.policy.script.ShellCommand;
+import dev.mosey.policy.script.ShellScript;
+import dev.mosey.policy.script.ShellVariables;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -17,7 +21,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -31,16 +34,7 @@ final class NamedPrograms {
   private static final int DIRECTORIES_MAX = 4;
   private static final int EXECUTABLE = 0111;
 
-  private static final String NAME = "\\p{L}\\p{N}_.+\\-";
-
-  /** Captures the end of any expansion, such as $HOME or ~, and the word with a slash after it. */
-  private static final Pattern PATH =
-      Pattern.compile(
-          "(?:(\\$\\w++\"?|[~)}]\"?)(?=/)|(?<![%1$s/]))([%1$s]*+/[%1$s/]*+)".formatted(NAME));
-
-  private static final Pattern CHANGE_DIRECTORY = Pattern.compile("\\bcd ++\"?([" + NAME + "/]++)");
-
-  /** A command line, or a script and its directory. */
+  /** An argument, or a script and its directory. */
   private record Text(String content, Path directory) {}
 
   private final Users users;
@@ -65,7 +59,8 @@ final class NamedPrograms {
     try {
       Path current = Path.of(directory);
       Path homeDirectory = current.resolve(home);
-      Queue<Text> texts = new ArrayDeque<>(List.of(new Text(String.join(" ", arguments), current)));
+      Queue<Text> texts = new ArrayDeque<>();
+      arguments.forEach(argument -> texts.add(new Text(argument, current)));
       // An interpreter's script needs neither a slash nor the permission to execute.
       arguments.stream()
           .skip(1)
@@ -91,24 +86,38 @@ final class NamedPrograms {
 
   /** A relative path, or one after a variable, may start in any directory that a script uses. */
   private static List<Path> pathsIn(Text text, Path current, Path home) {
+    ShellScript script = ShellScript.parse(text.content());
+    ShellVariables variables = ShellVariables.partial(Map.of("HOME", home.toString()));
     List<Path> bases = new ArrayList<>(List.of(current, text.directory()));
-    CHANGE_DIRECTORY
-        .matcher(text.content())
-        .results()
+    // A word may be quoted code, as after sh -c.
+    Stream.concat(Stream.of(script), script.words().stream().map(ShellScript::parse))
+        .flatMap(code -> code.commands().stream())
+        .filter(command -> command.name().equals("cd"))
+        .map(command -> variables.expand(command.words().getLast()))
+        .map(ShellVariables::withoutComputedDirectory)
+        .filter(ShellCommand::isLiteral)
+        .distinct()
         .limit(DIRECTORIES_MAX)
-        .forEach(command -> bases.add(current.resolve(command.group(1))));
-    return PATH.matcher(text.content())
-        .results()
-        .flatMap(
-            word ->
-                word.group(1) == null
-                    ? bases.stream().map(base -> base.resolve(word.group(2)))
-                    : Stream.concat(bases.stream(), Stream.of(home))
-                        .map(base -> base.resolve("." + word.group(2))))
+        .forEach(directory -> bases.add(current.resolve(directory)));
+    // The lines cover other languages, and here-documents.
+    return Stream.concat(script.words().stream(), text.content().lines())
+        .flatMap(PathWords::split)
+        .map(variables::expand)
+        .filter(word -> word.contains("/"))
+        .flatMap(word -> locations(word, bases, home))
         .map(Path::normalize)
         .distinct()
         .limit(PATHS_MAX)
         .toList();
+  }
+
+  private static Stream<Path> locations(String word, List<Path> bases, Path home) {
+    String path = ShellVariables.withoutComputedDirectory(word);
+    if (!ShellCommand.isLiteral(path)) {
+      return Stream.empty();
+    }
+    return Stream.concat(bases.stream(), path.equals(word) ? Stream.empty() : Stream.of(home))
+        .map(base -> base.resolve(path));
   }
 
   private void examine(Path path, boolean isOperand, Queue<Text> scripts) {
@@ -137,7 +146,7 @@ final class NamedPrograms {
     try (InputStream in = Files.newInputStream(file)) {
       String start = new String(in.readNBytes(SCRIPT_BYTES_MAX), UTF_8);
       if (!start.startsWith("\177ELF")) {
-        return Optional.of(start);
+        return Optional.of(start.replace('\0', ' '));
       }
       programs.add(new MappedCode.File(path, (long) status.getOrDefault("ino", 0L)));
       return Optional.empty();

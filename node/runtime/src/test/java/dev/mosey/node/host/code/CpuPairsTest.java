@@ -3,12 +3,12 @@ package dev.mosey.node.host.code;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.mosey.node.testcluster.Await;
 import dev.mosey.node.user.Users;
 import dev.mosey.policy.eligibility.CpuFeatures;
 import dev.mosey.policy.eligibility.InstructionUse;
 import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.eligibility.ProcessCode;
+import dev.mosey.testkit.Await;
 import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.io.InputStream;
@@ -213,7 +213,11 @@ class CpuPairsTest {
         "cd bin && ./own",
         "\"$(dirname \"$0\")/../bin/own\"",
         "\"$HOME\"/own",
-        "~/own"
+        "~/own",
+        "sh -c 'cd bin; ./own'",
+        "$ROOT/$VARIANT/bin/own",
+        "subprocess.run([f'{root}/bin/own', '-v'])",
+        "os.system('cd bin && ./own')"
       })
   void findsOwnProgramThatScriptWillRunLater(String command) throws IOException {
     Files.writeString(directory.resolve("a.c"), "int main(void) { __asm__(\"clzero\"); }");

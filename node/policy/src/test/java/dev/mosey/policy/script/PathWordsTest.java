@@ -1,17 +1,16 @@
-package dev.mosey.policy.files;
+package dev.mosey.policy.script;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.policy.script.ShellScript;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class OutsidePathsTest {
+class PathWordsTest {
   private static List<String> candidates(String code) {
-    return OutsidePaths.candidates(
+    return PathWords.candidates(
         ShellScript.parse(code).words(),
         Map.of("D", "/my data", "HOME", "/my data", "TMPDIR", "/scratch"));
   }
@@ -45,14 +44,13 @@ class OutsidePathsTest {
   @Test
   void takesHomeDirectoryOfUserVariableForTheUsersOwn() {
     List<String> words = List.of("PATH=/home/$USER/a:$PATH", "/home/${LOGNAME}/b", "/home/$/c");
-    assertThat(OutsidePaths.candidates(words, Map.of("HOME", "/home/ann")))
+    assertThat(PathWords.candidates(words, Map.of("HOME", "/home/ann")))
         .contains("/home/ann/a", "/home/ann/b", "/home/ann/c")
         .doesNotContain("/home/");
   }
 
   @Test
   void findsPathAttachedToShortOption() {
-    assertThat(OutsidePaths.candidates(List.of("-o/data/out"), Map.of()))
-        .containsExactly("/data/out");
+    assertThat(PathWords.candidates(List.of("-o/data/out"), Map.of())).containsExactly("/data/out");
   }
 }

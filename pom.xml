@@ -14,6 +14,9 @@
     <module>protocol</module>
     <module>node/testkit</module>
     <module>node/policy</module>
+    <module>node/config</module>
+    <module>node/keeper-client</module>
+    <module>node/store</module>
     <module>node/files</module>
     <module>node/runtime</module>
     <module>tools</module>
@@ -77,6 +80,7 @@
     <pekko.version>1.7.0</pekko.version>
     <pekko-http.version>1.3.0</pekko-http.version>
     <pekko-management.version>1.1.1</pekko-management.version>
+    <config.version>1.4.9</config.version>
     <jackson.version>2.21.6</jackson.version>
     <lz4.version>1.11.2</lz4.version>
     <iced.version>1.21.0</iced.version>
@@ -131,6 +135,11 @@
       </dependency>
       <dependency><groupId>dev.mosey</groupId><artifactId>mosey-protocol</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mosey</groupId><artifactId>mosey-policy</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.mosey</groupId><artifactId>mosey-config</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.mosey</groupId><artifactId>mosey-keeper-client</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.mosey</groupId><artifactId>mosey-store</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.mosey</groupId><artifactId>mosey-store</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>dev.mosey</groupId><artifactId>mosey-keeper-client</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>dev.mosey</groupId><artifactId>mosey-files</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mosey</groupId><artifactId>mosey-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.mosey</groupId><artifactId>mosey-sim</artifactId><version>${project.version}</version></dependency>
@@ -143,6 +152,7 @@
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-management_${scala.binary}</artifactId><version>${pekko-management.version}</version></dependency>
       <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-management-cluster-http_${scala.binary}</artifactId><version>${pekko-management.version}</version></dependency>
       <dependency><groupId>software.amazon.cryptools</groupId><artifactId>AmazonCorrettoCryptoProvider</artifactId><version>${accp.version}</version><classifier>${accp.platform}</classifier></dependency>
+      <dependency><groupId>com.typesafe</groupId><artifactId>config</artifactId><version>${config.version}</version></dependency>
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4.version}</version></dependency>
       <dependency><groupId>io.github.icedland.iced</groupId><artifactId>iced-x86</artifactId><version>${iced.version}</version></dependency>
       <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${rocksdb.version}</version></dependency>

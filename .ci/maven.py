@@ -13,7 +13,8 @@ from selection import TestClass
 
 # Uses an earlier build. With jar:jar, the modules find each other's jars, as in `mvn verify`.
 TEST_GOALS = [
-    "validate", "jar:jar", "surefire:test", "failsafe:integration-test", "failsafe:verify",
+    "validate", "jar:jar", "jar:test-jar",
+    "surefire:test", "failsafe:integration-test", "failsafe:verify",
     "--projects", "!:mosey",  # The root has no jar.
 ]
 EXTENDED_TAGS = ["-Dtest.tags=extended & !long", "-Dit.tags=!core & !long"]

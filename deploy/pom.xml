@@ -91,7 +91,7 @@
                 </copy>
                 <copy file="${dev.mosey:mosey-examples:jar}" tofile="${distribution}/share/examples/mosey-examples.jar"/>
                 <copy todir="${distribution}/lib/node/native">
-                  <fileset dir="${maven.multiModuleProjectDirectory}/node/runtime/target/native">
+                  <fileset dir="${maven.multiModuleProjectDirectory}/node/keeper-client/target/native">
                     <include name="mosd-*"/>
                   </fileset>
                 </copy>

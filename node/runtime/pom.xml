@@ -10,7 +10,7 @@
   </parent>
   <artifactId>mosey-runtime</artifactId>
   <name>Mosey node</name>
-  <description>The daemon: Pekko actors that apply the decisions, the store, the keeper and the HTTP API.</description>
+  <description>The daemon: Pekko actors that apply the decisions, the admission of jobs and the HTTP API.</description>
 
   <properties>
     <!-- Many of these tests wait for a process, a lease or a retry, so they run in parallel. -->
@@ -22,6 +22,8 @@
   <dependencies>
     <dependency><groupId>dev.mosey</groupId><artifactId>mosey-policy</artifactId></dependency>
     <dependency><groupId>dev.mosey</groupId><artifactId>mosey-files</artifactId></dependency>
+    <dependency><groupId>dev.mosey</groupId><artifactId>mosey-store</artifactId></dependency>
+    <dependency><groupId>dev.mosey</groupId><artifactId>mosey-keeper-client</artifactId></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-actor-typed_${scala.binary}</artifactId></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-cluster-typed_${scala.binary}</artifactId></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-persistence-typed_${scala.binary}</artifactId></dependency>
@@ -36,9 +38,6 @@
     <dependency><groupId>com.fasterxml.jackson.dataformat</groupId><artifactId>jackson-dataformat-cbor</artifactId></dependency>
     <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId></dependency>
     <dependency><groupId>io.github.icedland.iced</groupId><artifactId>iced-x86</artifactId></dependency>
-    <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></dependency>
-    <dependency><groupId>org.postgresql</groupId><artifactId>postgresql</artifactId></dependency>
-    <dependency><groupId>com.zaxxer</groupId><artifactId>HikariCP</artifactId></dependency>
     <dependency><groupId>software.amazon.cryptools</groupId><artifactId>AmazonCorrettoCryptoProvider</artifactId><classifier>${accp.platform}</classifier></dependency>
     <dependency><groupId>org.webjars.npm</groupId><artifactId>preact</artifactId></dependency>
     <dependency><groupId>org.webjars.npm</groupId><artifactId>uplot</artifactId></dependency>
@@ -46,6 +45,8 @@
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-actor-testkit-typed_${scala.binary}</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.apache.pekko</groupId><artifactId>pekko-persistence-testkit_${scala.binary}</artifactId><scope>test</scope></dependency>
     <dependency><groupId>dev.mosey</groupId><artifactId>mosey-testkit</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>dev.mosey</groupId><artifactId>mosey-store</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>dev.mosey</groupId><artifactId>mosey-keeper-client</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -60,46 +61,12 @@
     </resources>
     <plugins>
       <plugin>
-        <!-- Builds mosd-keeper, without which a node does not start, and the other native programs. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-antrun-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>keeper</id>
-            <phase>generate-resources</phase>
-            <goals><goal>run</goal></goals>
-            <configuration>
-              <target>
-                <taskdef file="${compile-c.task}"/>
-                <compile-c>
-                  <arg value="sh"/>
-                  <arg value="${mosey.root}/node/keeper/build-if-possible"/>
-                  <arg value="${project.build.directory}/native"/>
-                </compile-c>
-              </target>
-            </configuration>
-          </execution>
-          <execution>
-            <id>sanitized-keeper</id>
-            <phase>generate-test-resources</phase>
-            <goals><goal>run</goal></goals>
-            <configuration>
-              <skip>${skipTests}</skip>
-              <target>
-                <taskdef file="${compile-c.task}"/>
-                <compile-c><arg line="make -s -j2 -C ../keeper OUT=../runtime/target/sanitized sanitized"/></compile-c>
-              </target>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <systemPropertyVariables>
-            <mosey.keeper.path>${project.build.directory}/sanitized/mosd-keeper</mosey.keeper.path>
-            <mosey.view.path>${project.build.directory}/sanitized/mosd-view</mosey.view.path>
+            <mosey.keeper.path>${mosey.root}/node/keeper-client/target/sanitized/mosd-keeper</mosey.keeper.path>
+            <mosey.view.path>${mosey.root}/node/keeper-client/target/sanitized/mosd-view</mosey.view.path>
           </systemPropertyVariables>
         </configuration>
       </plugin>

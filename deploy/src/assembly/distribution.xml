@@ -47,7 +47,7 @@
   <fileSets>
     <!-- These copies are for reference only. A node reads its defaults from its jar. -->
     <fileSet>
-      <directory>../node/runtime/src/main/resources</directory>
+      <directory>../node/config/src/main/resources</directory>
       <outputDirectory>conf</outputDirectory>
       <includes><include>*reference.conf</include></includes>
       <fileMode>0644</fileMode>

@@ -85,7 +85,7 @@ balance_and_drain() {
 # Each kernel tracks the changes in its own way, and both use huge pages by default.
 migrate_large_job() {
   local job name
-  gcc -O2 -pthread -o "$work/restless" "$here/../node/runtime/src/test/resources/vm/restless-memory.c"
+  gcc -O2 -pthread -o "$work/restless" "$here/../node/keeper-client/src/test/resources/vm/restless-memory.c"
   ann 'cat >restless; chmod +x restless' <"$work/restless"
   job=$(ann 'mosq submit --lock --on deb12 -A 1h -- ./restless 64')
   await ann "test -e started; mosq show $job -o json | grep -E 'rss_bytes.:[0-9]{9}'"

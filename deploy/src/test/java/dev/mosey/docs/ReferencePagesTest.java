@@ -17,7 +17,7 @@ class ReferencePagesTest {
     Path directory = ROOT.resolve("docs/reference");
     Map<String, String> pages =
         ReferencePages.render(
-            Files.readString(ROOT.resolve("node/runtime/src/main/resources/reference.conf")));
+            Files.readString(ROOT.resolve("node/config/src/main/resources/reference.conf")));
     for (Map.Entry<String, String> page : pages.entrySet()) {
       Path file = directory.resolve(page.getKey());
       if (Boolean.getBoolean("mosey.wording.write")) {

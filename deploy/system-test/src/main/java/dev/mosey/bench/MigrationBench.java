@@ -2,7 +2,7 @@ package dev.mosey.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.machines.TestbedException;
-import dev.mosey.node.keeper.ClassLocation;
+import dev.mosey.node.user.ClassLocation;
 import java.util.List;
 
 /** Measures the migration downtime of a Java program for several image sizes. */

@@ -12,7 +12,7 @@ import dev.mosey.chaos.HistoryChecker.Violation;
 import dev.mosey.machines.CleanUp;
 import dev.mosey.machines.Testbed;
 import dev.mosey.machines.TestbedException;
-import dev.mosey.node.keeper.ClassLocation;
+import dev.mosey.node.user.ClassLocation;
 import dev.mosey.protocol.api.RecommendedTunes;
 import dev.mosey.protocol.image.DirectoryImage;
 import dev.mosey.protocol.image.DirectoryImage.Bounds;

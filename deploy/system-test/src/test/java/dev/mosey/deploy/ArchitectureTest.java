@@ -1,6 +1,7 @@
 package dev.mosey.deploy;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
@@ -208,6 +209,18 @@ class ArchitectureTest {
         .accessTargetWhere(jdkMember("FileStore.type"))
         .because("it reports the lowest of stacked mounts")
         .check(CLASSES);
+  }
+
+  /** The exceptions start the keeper, and further daemons. */
+  @Test
+  void daemonStartsHelpersThroughOneLauncher() {
+    assertThat(CLASSES.that(resideInAPackage(NODE)))
+        .filteredOn(
+            type ->
+                type.getConstructorCallsFromSelf().stream()
+                    .anyMatch(call -> call.getTargetOwner().isEquivalentTo(ProcessBuilder.class)))
+        .extracting(type -> type.getSimpleName())
+        .containsExactlyInAnyOrder("Launcher", "NativeKeeper", "StandbyHomes");
   }
 
   @Test

@@ -66,7 +66,7 @@ class DirectMigrationIT {
     testbed.setRecommendedTunes();
     testbed.awaitSnapshots();
     Files.copy(
-        Path.of("../../node/runtime/src/test/resources/vm/restless-memory.c"),
+        Path.of("../../node/keeper-client/src/test/resources/vm/restless-memory.c"),
         testbed.machines().file("alpha", SeparateMachines.HOME.resolve("job.c")));
     run("gcc -O2 -pthread -o job job.c");
   }

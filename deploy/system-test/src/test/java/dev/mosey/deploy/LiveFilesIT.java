@@ -395,7 +395,7 @@ class LiveFilesIT {
               + " log");
       assertThat(job.sendCommand("carry\nsave")).isEqualTo("saved");
       job.runOn("beta", "echo lost >>out; echo other >>log").ok();
-      job.usePrograms(build.root().resolve("node/runtime/target/sanitized"));
+      job.usePrograms(build.root().resolve("node/keeper-client/target/sanitized"));
     }
 
     assertThat(job.restore("gamma")).isEqualTo("up");

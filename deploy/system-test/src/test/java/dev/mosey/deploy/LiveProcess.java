@@ -66,7 +66,7 @@ final class LiveProcess implements AutoCloseable {
       folder = machines.chownToUser(Files.createDirectory(sharedDirectory.resolve("work")));
       image = installation.folder().resolve("image");
       machines.chownToUser(Files.createFile(sharedDirectory.resolve("output")));
-      usePrograms(installation.root().resolve("node/runtime/target/sanitized"));
+      usePrograms(installation.root().resolve("node/keeper-client/target/sanitized"));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

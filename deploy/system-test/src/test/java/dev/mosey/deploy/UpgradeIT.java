@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.deploy.Installation.CommandResult;
-import dev.mosey.node.keeper.ClassLocation;
+import dev.mosey.node.user.ClassLocation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

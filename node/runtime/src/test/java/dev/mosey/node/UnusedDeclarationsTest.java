@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import dev.mosey.node.boot.MosdMain;
+import dev.mosey.node.config.NodeSettings;
 import dev.mosey.node.files.server.FileServer;
+import dev.mosey.node.keeper.Keeper;
+import dev.mosey.node.store.NodeStore;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
@@ -54,7 +57,15 @@ class UnusedDeclarationsTest {
 
   @BeforeAll
   static void readAllClasses() throws Exception {
-    for (Class<?> type : List.of(MosdMain.class, FileServer.class, Tune.class, Json.class)) {
+    for (Class<?> type :
+        List.of(
+            MosdMain.class,
+            NodeSettings.class,
+            NodeStore.class,
+            Keeper.class,
+            FileServer.class,
+            Tune.class,
+            Json.class)) {
       Path location = codeLocation(type);
       if (Files.isDirectory(location)) {
         readAll(location);

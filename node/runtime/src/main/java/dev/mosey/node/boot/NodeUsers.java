@@ -2,7 +2,7 @@ package dev.mosey.node.boot;
 
 import dev.mosey.node.config.MultiUserSettings;
 import dev.mosey.node.host.GuestDirectories;
-import dev.mosey.node.keeper.Keepers;
+import dev.mosey.node.user.NativePrograms;
 import dev.mosey.node.user.SystemUsers;
 import dev.mosey.node.user.Users;
 import java.io.IOException;
@@ -36,7 +36,7 @@ final class NodeUsers {
     try {
       if (dataDirectory != null) {
         checkSearchable(GuestDirectories.root(dataDirectory, users));
-        checkSearchable(Keepers.nativeDirectory());
+        checkSearchable(NativePrograms.directory());
       }
     } catch (IOException e) {
       throw usageError(e.toString(), /* hint= */ null);

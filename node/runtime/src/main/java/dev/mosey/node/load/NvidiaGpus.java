@@ -7,6 +7,7 @@ import static dev.mosey.node.load.DriverFiles.readText;
 import dev.mosey.linux.MountTable;
 import dev.mosey.node.load.GpuProbe.Gpu;
 import dev.mosey.node.load.GpuProbe.Problem;
+import dev.mosey.node.user.Launcher;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -158,11 +159,7 @@ final class NvidiaGpus {
     List<String> command = new ArrayList<>(List.of(arguments));
     command.addFirst(root.resolve("usr/bin").resolve(name).toString());
     try {
-      Process process =
-          new ProcessBuilder(command)
-              .redirectErrorStream(true)
-              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-              .start();
+      Process process = Launcher.inheriting(command).discardingOutput().start();
       // A slow tool keeps running, so that jobs find the device files later.
       if (!process.waitFor(TOOL_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         LOG.warn("event=gpu-tool-slow tool={}", name);

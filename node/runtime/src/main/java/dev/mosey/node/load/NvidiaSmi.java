@@ -1,14 +1,12 @@
 package dev.mosey.node.load;
 
 import static dev.mosey.node.load.DriverFiles.number;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.mosey.node.load.GpuProbe.Gpu;
+import dev.mosey.node.user.Launcher;
 import dev.mosey.policy.host.GpuReading;
 import dev.mosey.policy.load.NodeNote;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,9 +17,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
@@ -34,7 +29,6 @@ import java.util.stream.Stream;
  */
 final class NvidiaSmi {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
-  private static final int OUTPUT_BYTES_MAX = 1 << 20;
   private static final String CSV = "--format=csv,noheader,nounits";
   private static final String GPU_QUERY =
       "--query-gpu=uuid,index,utilization.gpu,memory.used,memory.total";
@@ -65,7 +59,7 @@ final class NvidiaSmi {
   private final Duration timeout;
 
   /** The latest call, or null. It may have survived SIGKILL. */
-  private Process process;
+  private Launcher.Result lastCall;
 
   NvidiaSmi(Path program, Duration timeout) {
     this.program = program;
@@ -127,7 +121,7 @@ final class NvidiaSmi {
    */
   DriverReport read() throws IOException {
     String output = UNREADABLE_UTILIZATION.matcher(run(GPU_QUERY, CSV)).replaceAll("$1[N/A]");
-    int status = process.exitValue();
+    int status = lastCall.exitCode();
     List<List<String>> rows = new ArrayList<>(parse(output, GPU_QUERY));
     boolean hasCrashed = status >= SIGNAL_STATUS_MIN && status != OTHER_ERROR_STATUS;
     if (hasCrashed || (rows.isEmpty() && INCONCLUSIVE_STATUSES.contains(status))) {
@@ -196,36 +190,17 @@ final class NvidiaSmi {
   }
 
   private String run(String... options) throws IOException {
-    if (process != null && process.isAlive()) {
+    if (lastCall != null && lastCall.isStuck()) {
       throw new IOException("an earlier nvidia-smi is still hanging", new TimeoutException());
     }
-    Process call =
-        new ProcessBuilder(
-                Stream.concat(Stream.of(program.toString()), Stream.of(options)).toList())
-            .redirectErrorStream(true)
-            .start();
-    process = call;
-    FutureTask<byte[]> output =
-        new FutureTask<>(
-            () -> {
-              try (InputStream in = call.getInputStream()) {
-                byte[] bytes = in.readNBytes(OUTPUT_BYTES_MAX);
-                call.waitFor();
-                return bytes;
-              }
-            });
-    Thread.ofPlatform().daemon().name("nvidia-smi").start(output);
-    try {
-      return new String(output.get(timeout.toMillis(), TimeUnit.MILLISECONDS), UTF_8);
-    } catch (TimeoutException | ExecutionException e) {
-      call.descendants().forEach(ProcessHandle::destroyForcibly);
-      call.toHandle().destroyForcibly();
-      throw new IOException("nvidia-smi did not answer within " + timeout.toSeconds() + " s", e);
-    } catch (InterruptedException e) {
-      call.toHandle().destroyForcibly();
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException();
+    List<String> command =
+        Stream.concat(Stream.of(program.toString()), Stream.of(options)).toList();
+    lastCall = Launcher.inheriting(command).mergingErrors().run(timeout);
+    if (lastCall.hasTimedOut()) {
+      throw new IOException(
+          "nvidia-smi did not answer within " + timeout.toSeconds() + " s", new TimeoutException());
     }
+    return lastCall.text();
   }
 
   private static boolean descendsFromDaemon(ProcessHandle user) {

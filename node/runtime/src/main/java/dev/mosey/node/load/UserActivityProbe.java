@@ -1,10 +1,11 @@
 package dev.mosey.node.load;
 
+import dev.mosey.node.user.Launcher;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -12,7 +13,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -169,18 +169,11 @@ public final class UserActivityProbe {
 
   private static String runCommand(List<String> command) {
     try {
-      Process process =
-          new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
-      process.getOutputStream().close();
-      if (process.waitFor(COMMAND_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
-        return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      }
-      process.destroyForcibly();
+      Launcher.Result result =
+          Launcher.inheriting(command).run(Duration.ofMillis(COMMAND_TIMEOUT_MILLIS));
+      return result.hasTimedOut() ? "" : result.text();
     } catch (IOException e) {
       return "";
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
-    return "";
   }
 }

@@ -1,9 +1,9 @@
 package dev.mosey.node.login;
 
+import dev.mosey.node.user.Launcher;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -13,28 +13,22 @@ import org.slf4j.LoggerFactory;
  */
 final class Groups {
   private static final Logger LOG = LoggerFactory.getLogger(Groups.class);
-  private static final long TIMEOUT_SECONDS = 5;
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private Groups() {}
 
   /** Returns true if the user belongs to the group. Returns false if the lookup fails. */
   static boolean hasMember(String group, String user) {
     try {
-      Process process =
-          new ProcessBuilder("id", "-Gnz", "--", user)
-              .redirectError(ProcessBuilder.Redirect.DISCARD)
-              .start();
-      process.getOutputStream().close();
-      String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      boolean hasExited = process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      Launcher.Result result = Launcher.inheriting(List.of("id", "-Gnz", "--", user)).run(TIMEOUT);
+      if (result.hasTimedOut()) {
+        throw new IOException("the lookup timed out");
+      }
       // If a group has no name, id prints its number and exits with 1. For an unknown user, it
       // prints nothing.
-      return hasExited && List.of(output.split("\0")).contains(group);
+      return List.of(result.text().split("\0")).contains(group);
     } catch (IOException e) {
       LOG.warn("event=groups-unknown user={} reason=\"{}\"", user, e.getMessage());
-      return false;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
       return false;
     }
   }

@@ -5,7 +5,6 @@ import dev.mosey.node.config.SnapshotSettings;
 import dev.mosey.node.files.daemon.FileService;
 import dev.mosey.node.files.daemon.GroupNamespaces;
 import dev.mosey.node.files.daemon.HostMounts;
-import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.software.store.HostParts;
 import dev.mosey.node.software.store.LocalSystem;
 import dev.mosey.node.software.store.Snapshot;
@@ -13,6 +12,7 @@ import dev.mosey.node.software.store.SnapshotCapture;
 import dev.mosey.node.software.store.SnapshotStore;
 import dev.mosey.node.software.store.SnapshotTransfer;
 import dev.mosey.node.store.disk.StoreSettings;
+import dev.mosey.node.user.NativePrograms;
 import dev.mosey.node.user.Users;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.key.KeyDirectory;
@@ -136,7 +136,7 @@ public final class SoftwareService implements AutoCloseable {
 
   /** Tasks need this node's version of {@code mosd-live}, CRIU and {@code srun}. */
   private static String installation() {
-    return Objects.requireNonNullElse(ownDirectory(), Keepers.nativeDirectory().toString());
+    return Objects.requireNonNullElse(ownDirectory(), NativePrograms.directory().toString());
   }
 
   /** Returns Mosey's directory, or null if it shares a prefix with other software. */

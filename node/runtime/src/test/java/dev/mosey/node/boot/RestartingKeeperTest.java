@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.keeper.WorkloadCgroups;
-import dev.mosey.node.testcluster.Await;
+import dev.mosey.testkit.Await;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;

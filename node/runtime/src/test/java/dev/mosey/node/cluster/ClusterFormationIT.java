@@ -2,13 +2,13 @@ package dev.mosey.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.testcluster.Await;
 import dev.mosey.node.testcluster.ClusterExtension;
 import dev.mosey.node.testcluster.ExecutionLog;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestNode;
 import dev.mosey.policy.reason.JoinReasons;
 import dev.mosey.protocol.job.Cause;
+import dev.mosey.testkit.Await;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;

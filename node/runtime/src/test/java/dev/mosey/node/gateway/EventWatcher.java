@@ -1,9 +1,9 @@
 package dev.mosey.node.gateway;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.node.testcluster.Await;
 import dev.mosey.node.testcluster.TestHttp;
 import dev.mosey.protocol.json.Json;
+import dev.mosey.testkit.Await;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;

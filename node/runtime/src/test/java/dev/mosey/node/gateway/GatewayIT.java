@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.node.testcluster.Await;
 import dev.mosey.node.testcluster.ClusterExtension;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestHttp;
 import dev.mosey.node.testcluster.TestHttp.Response;
 import dev.mosey.node.testcluster.TestNode;
+import dev.mosey.testkit.Await;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;

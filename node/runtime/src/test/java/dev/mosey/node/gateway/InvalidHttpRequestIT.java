@@ -3,12 +3,12 @@ package dev.mosey.node.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.node.testcluster.Await;
 import dev.mosey.node.testcluster.ClusterExtension;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestHttp;
 import dev.mosey.node.testcluster.TestHttp.Response;
 import dev.mosey.protocol.json.Json;
+import dev.mosey.testkit.Await;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;

@@ -1,11 +1,10 @@
 package dev.mosey.node.home;
 
-import static dev.mosey.node.testcluster.TestUsers.ANN;
-import static dev.mosey.node.testcluster.TestUsers.BOB;
+import static dev.mosey.testkit.TestUsers.ANN;
+import static dev.mosey.testkit.TestUsers.BOB;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.home.output.OutputCopies;
-import dev.mosey.node.testcluster.TestUsers;
 import dev.mosey.node.user.SystemUsers;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.protocol.api.JobView;
@@ -15,6 +14,7 @@ import dev.mosey.protocol.job.ArraySpec;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.wire.Report.OutputEnds;
+import dev.mosey.testkit.TestUsers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

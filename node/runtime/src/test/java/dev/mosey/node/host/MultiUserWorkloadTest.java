@@ -1,12 +1,11 @@
 package dev.mosey.node.host;
 
-import static dev.mosey.node.testcluster.TestUsers.ANN;
-import static dev.mosey.node.testcluster.TestUsers.BOB;
+import static dev.mosey.testkit.TestUsers.ANN;
+import static dev.mosey.testkit.TestUsers.BOB;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.host.guest.ProcessCommand;
 import dev.mosey.node.host.workload.HostSettings;
-import dev.mosey.node.testcluster.TestUsers;
 import dev.mosey.node.user.SystemUsers;
 import dev.mosey.policy.host.HostInput.OutputAcknowledged;
 import dev.mosey.policy.host.HostInput.WorkloadExited;
@@ -21,6 +20,7 @@ import dev.mosey.protocol.job.Image;
 import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.wire.Report.RefusalCode;
+import dev.mosey.testkit.TestUsers;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -118,7 +118,7 @@ class MultiUserWorkloadTest {
     fixture.start(HostSpecs.withUser(ANN, HostSpecs.staged(inputs, List.of("out"), script)), null);
     fixture.await(WorkloadStarted.class);
     Path workDirectory = directory.resolve("processes/alpha.17-1/work");
-    dev.mosey.node.testcluster.Await.until(
+    dev.mosey.testkit.Await.until(
         Duration.ofSeconds(20),
         "the script has written its files",
         () -> Files.exists(workDirectory.resolve("where")));

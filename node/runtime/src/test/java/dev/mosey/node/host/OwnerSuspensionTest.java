@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.host.guest.ProcessCommand;
 import dev.mosey.node.host.workload.HostSettings;
-import dev.mosey.node.testcluster.Await;
 import dev.mosey.policy.host.HostInput.WorkloadExited;
 import dev.mosey.policy.host.HostInput.WorkloadPaused;
 import dev.mosey.policy.host.HostInput.WorkloadStarted;
@@ -12,6 +11,7 @@ import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.job.Exit;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.SignalTarget;
+import dev.mosey.testkit.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

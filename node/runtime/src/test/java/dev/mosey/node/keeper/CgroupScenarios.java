@@ -14,7 +14,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Stands in for the daemon inside the machine of {@link EmulatedMachineTest}, and fails with an
+ * Stands in for the daemon inside the machine of {@link EmulatedCgroupsTest}, and fails with an
  * error if the kernel does not enforce the limits. Never run it elsewhere: it exhausts the memory.
  */
 final class CgroupScenarios {

@@ -2,7 +2,7 @@ package dev.mosey.node.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.testcluster.Await;
+import dev.mosey.testkit.Await;
 import dev.mosey.testkit.Programs;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package dev.mosey.node.login;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.testcluster.TestUsers;
+import dev.mosey.testkit.TestUsers;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

@@ -1,5 +1,6 @@
 package dev.mosey.node.testcluster;
 
+import dev.mosey.testkit.Await;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -4,6 +4,7 @@ import dev.mosey.machines.CleanUp;
 import dev.mosey.machines.Machine;
 import dev.mosey.machines.Testbed;
 import dev.mosey.machines.VirtualNetwork;
+import dev.mosey.testkit.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;

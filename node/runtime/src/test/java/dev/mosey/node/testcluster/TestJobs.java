@@ -1,6 +1,7 @@
 package dev.mosey.node.testcluster;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mosey.testkit.Await;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

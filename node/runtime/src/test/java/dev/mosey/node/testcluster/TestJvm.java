@@ -2,6 +2,8 @@ package dev.mosey.node.testcluster;
 
 import static java.util.stream.Collectors.joining;
 
+import dev.mosey.node.user.ClassLocation;
+import dev.mosey.node.user.NativePrograms;
 import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -67,6 +69,9 @@ final class TestJvm {
       Path entryPath = Path.of(entry);
       if (Files.isDirectory(entryPath) && !entryPath.endsWith("test-classes")) {
         jars.add(buildJar(entryPath));
+      } else if (entryPath.equals(ClassLocation.of(NativePrograms.class))) {
+        // Away from the other C programs, the nodes skip the probes of mounts and live migration.
+        jars.add(copyJar(entryPath));
       } else if (entry.endsWith(".jar") && Files.exists(entryPath)) {
         jars.add(entryPath);
       }
@@ -81,6 +86,12 @@ final class TestJvm {
     }
     classPath = jars.stream().map(Path::toString).collect(joining(File.pathSeparator));
     aotCache = workDirectory.resolve(hashPaths(jars) + ".aot");
+  }
+
+  private Path copyJar(Path jar) throws IOException {
+    Path copy =
+        workDirectory.resolve(Files.getLastModifiedTime(jar).toMillis() + "-" + jar.getFileName());
+    return Files.exists(copy) ? copy : Files.copy(jar, copy);
   }
 
   private void unpackLibraries(List<Path> jars) throws IOException {
@@ -137,7 +148,7 @@ final class TestJvm {
     if (Files.exists(aotCache)) {
       command.add("-XX:AOTCache=" + aotCache);
     }
-    Path keeper = workDirectory.resolveSibling("native").resolve("mosd-keeper");
+    Path keeper = NativePrograms.path("mosd-keeper");
     if (Files.isExecutable(keeper)) {
       command.add("-Dmosey.keeper.path=" + keeper);
     }

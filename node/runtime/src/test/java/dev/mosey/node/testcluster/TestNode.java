@@ -1,6 +1,7 @@
 package dev.mosey.node.testcluster;
 
 import dev.mosey.machines.Testbed;
+import dev.mosey.testkit.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

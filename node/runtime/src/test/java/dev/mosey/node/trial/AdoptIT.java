@@ -2,12 +2,12 @@ package dev.mosey.node.trial;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.testcluster.Await;
 import dev.mosey.node.testcluster.ClusterExtension;
 import dev.mosey.node.testcluster.ExecutionLog;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestHttp;
 import dev.mosey.node.testcluster.TestNode;
+import dev.mosey.testkit.Await;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.node.testcluster.Await;
 import dev.mosey.node.testcluster.ClusterExtension;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestNode;
 import dev.mosey.policy.gossip.GossipFormulas;
+import dev.mosey.testkit.Await;
 import java.time.Duration;
 import java.util.DoubleSummaryStatistics;
 import java.util.concurrent.atomic.AtomicReference;

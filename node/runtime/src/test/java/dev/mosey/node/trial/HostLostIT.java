@@ -3,13 +3,13 @@ package dev.mosey.node.trial;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.mosey.node.testcluster.Await;
 import dev.mosey.node.testcluster.ClusterExtension;
 import dev.mosey.node.testcluster.ExecutionLog;
 import dev.mosey.node.testcluster.JobRequestBuilder;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestJobs;
 import dev.mosey.node.testcluster.TestNode;
+import dev.mosey.testkit.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.jupiter.api.parallel.Resources.GLOBAL;
 
 import dev.mosey.machines.VirtualNetwork;
-import dev.mosey.node.testcluster.Await;
 import dev.mosey.node.testcluster.ClusterExtension;
 import dev.mosey.node.testcluster.ExecutionLog;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestJobs;
 import dev.mosey.node.testcluster.TestNode;
+import dev.mosey.testkit.Await;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

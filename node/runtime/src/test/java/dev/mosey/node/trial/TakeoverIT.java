@@ -3,12 +3,12 @@ package dev.mosey.node.trial;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.store.PostgresServer;
-import dev.mosey.node.testcluster.Await;
 import dev.mosey.node.testcluster.ClusterExtension;
 import dev.mosey.node.testcluster.ExecutionLog;
 import dev.mosey.node.testcluster.TestCluster;
 import dev.mosey.node.testcluster.TestJobs;
 import dev.mosey.node.testcluster.TestNode;
+import dev.mosey.testkit.Await;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

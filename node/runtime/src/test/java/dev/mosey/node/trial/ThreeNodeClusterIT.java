@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.node.cluster.ClusterKey;
-import dev.mosey.node.testcluster.Await;
 import dev.mosey.node.testcluster.ClusterExtension;
 import dev.mosey.node.testcluster.ExecutionLog;
 import dev.mosey.node.testcluster.StolenKey;
@@ -14,6 +13,7 @@ import dev.mosey.node.testcluster.TestJobs;
 import dev.mosey.node.testcluster.TestNode;
 import dev.mosey.protocol.key.KeyDirectory;
 import dev.mosey.protocol.key.KeyMaterial;
+import dev.mosey.testkit.Await;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;

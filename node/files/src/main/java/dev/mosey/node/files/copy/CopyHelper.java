@@ -27,7 +27,7 @@ import java.util.function.Consumer;
  */
 public final class CopyHelper {
   /** Is true in a JVM that records its start-up cache. */
-  public static final String RECORDING_PROPERTY = "mosey.recording";
+  private static final String RECORDING_PROPERTY = "mosey.recording";
 
   /** Names the batches of the trash that hold what a restore has replaced. */
   private static final String RESTORE = "restore";

@@ -113,11 +113,8 @@ public final class CopyHelpers {
   }
 
   private Process start(String user) throws IOException {
-    List<String> command = new ArrayList<>(HelperPrograms.javaCommand(CopyHelper.class));
-    command.addAll(command.size() - 1, JVM_OPTIONS);
-    return HelperPrograms.prepare(users.account(user), Path.of("/"), command)
-        .redirectError(ProcessBuilder.Redirect.PIPE)
-        .start();
+    List<String> command = HelperPrograms.javaCommand(CopyHelper.class, JVM_OPTIONS);
+    return HelperPrograms.launcher(users.account(user), command).pipingErrors().start();
   }
 
   private static void readEvents(Process helper, Consumer<CopyEvent> onEvent) {

@@ -67,7 +67,7 @@ public final class GroupNamespaces implements AutoCloseable {
 
   private static Process start(Account account) throws IOException {
     Process process =
-        HelperPrograms.start(account, Path.of("/"), HelperPrograms.viewCommand("hold", List.of()));
+        HelperPrograms.launcher(account, HelperPrograms.viewCommand("hold", List.of())).start();
     // The user can suspend the process.
     CompletableFuture<Boolean> isReady =
         new CompletableFuture<Boolean>().completeOnTimeout(false, START_SECONDS, TimeUnit.SECONDS);

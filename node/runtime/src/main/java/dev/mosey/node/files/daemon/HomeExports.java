@@ -341,13 +341,15 @@ public final class HomeExports implements Home.PlacementListener {
       List<String> javaCommand =
           HelperPrograms.javaCommand(
               FileServer.class,
+              /* options= */ List.of(),
               serverName,
               Integer.toString(settings.watchesMax()),
               Long.toString(settings.rollbackBytes()),
               createSessionsDirectory(directory, ExportKeys.withoutGroups(serverName)).toString());
       Process starter =
-          HelperPrograms.start(
-              account, directory, HelperPrograms.viewCommand("detach", javaCommand));
+          HelperPrograms.launcher(account, HelperPrograms.viewCommand("detach", javaCommand))
+              .in(directory.toString())
+              .start();
       starter.getOutputStream().close();
       starter.getInputStream().close();
     }

@@ -146,11 +146,17 @@ public final class HostMounts {
     arguments.add("--");
     arguments.addAll(
         HelperPrograms.javaCommand(
-            Mount.class, mount.id(), Long.toString(ProcessHandle.current().pid())));
+            Mount.class,
+            /* options= */ List.of(),
+            mount.id(),
+            Long.toString(ProcessHandle.current().pid())));
     String failure;
     try {
       List<String> createCommand = HelperPrograms.viewCommand("create", arguments);
-      Process view = HelperPrograms.start(users.account(spec.user()), socket.open(), createCommand);
+      Process view =
+          HelperPrograms.launcher(users.account(spec.user()), createCommand)
+              .in(socket.open().toString())
+              .start();
       try (WritableByteChannel input = Channels.newChannel(view.getOutputStream())) {
         Frame paths = new Frame().put(directories).put(coveredPaths);
         String installation = System.getProperty("mosey.home");

@@ -2,12 +2,11 @@ package dev.mosey.node.files.daemon;
 
 import dev.mosey.node.files.wire.Op;
 import dev.mosey.node.user.Account;
+import dev.mosey.node.user.Launcher;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.protocol.job.Exports;
 import dev.mosey.protocol.option.TimeFactor;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -79,17 +78,16 @@ final class MountProbe {
     try {
       List<String> probe = HelperPrograms.viewCommand(mode, List.of(arguments));
       return HelperPrograms.awaitFailureReason(
-          HelperPrograms.start(runsAsUsers ? NOBODY : null, Path.of("/"), probe), TIMEOUT);
+          HelperPrograms.launcher(runsAsUsers ? NOBODY : null, probe).start(), TIMEOUT);
     } catch (IOException e) {
       return "cannot start mosd-view: " + e.getMessage();
     }
   }
 
   private static String glibcVersion() {
-    ProcessBuilder getconf = new ProcessBuilder("/usr/bin/getconf", "GNU_LIBC_VERSION");
-    try (InputStream output = getconf.redirectErrorStream(true).start().getInputStream()) {
-      Matcher matcher =
-          GLIBC.matcher(new String(output.readAllBytes(), StandardCharsets.UTF_8).strip());
+    Launcher getconf = Launcher.inheriting(List.of("/usr/bin/getconf", "GNU_LIBC_VERSION"));
+    try {
+      Matcher matcher = GLIBC.matcher(getconf.run(TIMEOUT).text().strip());
       return matcher.matches() ? matcher.group(1) : null;
     } catch (IOException otherLibrary) {
       return null;

@@ -1,11 +1,11 @@
 package dev.mosey.node.gateway.submit;
 
 import dev.mosey.node.gateway.query.NodeBlobs;
-import dev.mosey.node.keeper.Keepers;
+import dev.mosey.node.user.NativePrograms;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.files.OutsidePaths;
-import dev.mosey.policy.script.PathWords;
 import dev.mosey.policy.script.JobScan;
+import dev.mosey.policy.script.PathWords;
 import dev.mosey.protocol.api.SubmitRequest;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Blob;
@@ -91,7 +91,7 @@ final class OutsidePathCheck {
       Stream.ofNullable(spec.exports().homeAlias()).forEach(provided::add);
     }
     // Every node has Mosey's own commands.
-    provided.add(Keepers.nativeDirectory().resolve("../../..").normalize().toString());
+    provided.add(NativePrograms.directory().resolve("../../..").normalize().toString());
     if (spec.origin() != null) {
       provided.add(spec.origin().path());
     }

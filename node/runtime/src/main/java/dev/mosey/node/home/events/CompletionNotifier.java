@@ -2,16 +2,15 @@ package dev.mosey.node.home.events;
 
 import dev.mosey.node.config.HomeSettings;
 import dev.mosey.node.home.history.HistoryRow;
-import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.keeper.WorkloadSpec;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.store.table.HistoryStore;
 import dev.mosey.node.user.Account;
+import dev.mosey.node.user.Launcher;
 import dev.mosey.node.user.Users;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;
 import dev.mosey.protocol.json.Json;
-import java.io.File;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -21,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -119,6 +119,9 @@ public final class CompletionNotifier implements AutoCloseable {
           ? postWebhook(target, job)
           : runCommand(target, job, exitStatus(entry, job));
     } catch (IOException | RuntimeException e) {
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
+      }
       return e.getMessage() == null ? e.getClass().getSimpleName() : e.getMessage();
     }
   }
@@ -146,55 +149,38 @@ public final class CompletionNotifier implements AutoCloseable {
     }
   }
 
-  private String runCommand(String command, JobView job, int status)
-      throws IOException, InterruptedException {
-    ProcessBuilder builder =
-        processBuilder(job, List.of("sh", "-c", command))
-            .redirectInput(new File("/dev/null"))
-            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-            .redirectError(ProcessBuilder.Redirect.DISCARD);
-    builder
-        .environment()
-        .putAll(
-            Map.of(
-                "MOSEY_ID", job.id(),
-                "MOSEY_JOB", job.job(),
-                "MOSEY_STATE", job.state(),
-                "MOSEY_EXIT", Integer.toString(status)));
-    Process process = builder.start();
-    try {
-      if (!process.waitFor(settings.timeout().toMillis(), TimeUnit.MILLISECONDS)) {
-        return "the command timed out after " + settings.timeout().toSeconds() + " s";
-      }
-      return process.exitValue() == 0
-          ? null
-          : "the command exited with code " + process.exitValue();
-    } finally {
-      process.descendants().forEach(ProcessHandle::destroyForcibly);
-      process.destroyForcibly();
+  private String runCommand(String command, JobView job, int status) throws IOException {
+    Launcher.Result result =
+        launcher(job, List.of("sh", "-c", command))
+            .with(
+                Map.of(
+                    "MOSEY_ID", job.id(),
+                    "MOSEY_JOB", job.job(),
+                    "MOSEY_STATE", job.state(),
+                    "MOSEY_EXIT", Integer.toString(status)))
+            .discardingOutput()
+            .run(settings.timeout());
+    if (result.hasTimedOut()) {
+      return "the command timed out after " + settings.timeout().toSeconds() + " s";
     }
+    return result.exitCode() == 0 ? null : "the command exited with code " + result.exitCode();
   }
 
   /**
    * Prepares the command to run as the job's user, in the job's working directory if that exists on
    * this node.
    */
-  private ProcessBuilder processBuilder(JobView job, List<String> command) throws IOException {
+  private Launcher launcher(JobView job, List<String> command) throws IOException {
     Account account = users.account(job.user());
-    if (account != null) {
-      String directory = job.cwd() == null ? "" : job.cwd();
-      ProcessBuilder builder =
-          new ProcessBuilder(Keepers.commandAsUser(account, directory, command));
-      // The daemon's environment may contain secrets.
-      builder.environment().clear();
-      builder.environment().putAll(WorkloadSpec.environmentOf(account, Map.of("PATH", PATH)));
-      return builder;
+    String directory = Objects.requireNonNullElse(job.cwd(), "/");
+    if (account == null) {
+      return Launcher.inheriting(command)
+          .in(Files.isDirectory(Path.of(directory)) ? directory : "/");
     }
-    ProcessBuilder builder = new ProcessBuilder(command);
-    if (job.cwd() != null && Files.isDirectory(Path.of(job.cwd()))) {
-      builder.directory(new File(job.cwd()));
-    }
-    return builder;
+    return Launcher.isolated(command)
+        .as(account)
+        .in(directory)
+        .with(WorkloadSpec.environmentOf(account, Map.of("PATH", PATH)));
   }
 
   /**

@@ -8,8 +8,8 @@ import dev.mosey.node.host.workload.WorkloadEvent;
 import dev.mosey.node.host.workload.WorkloadRequest;
 import dev.mosey.node.host.workload.WorkloadServices;
 import dev.mosey.node.keeper.KeeperWorkload;
-import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.keeper.WorkloadSpec;
+import dev.mosey.node.user.NativePrograms;
 import dev.mosey.protocol.job.ByteText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -77,8 +77,7 @@ public final class LaneCommand {
       if (request.files() != null) {
         command.addAll(0, List.of("-m", request.files().mount().anyExport()));
       }
-      command.addFirst(
-          request.visiblePath(Keepers.nativeDirectory().resolve("mosd-lane")).toString());
+      command.addFirst(request.visiblePath(NativePrograms.path("mosd-lane")).toString());
     }
     command.addAll(
         1, List.of("-a", TITLE, "-b", request.visiblePath(request.directory()).toString()));

@@ -8,7 +8,6 @@ import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.HostSettings;
-import dev.mosey.node.keeper.ClassLocation;
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.keeper.KeeperException;
 import dev.mosey.node.keeper.KeeperWorkload;
@@ -17,6 +16,8 @@ import dev.mosey.node.keeper.WorkloadExit;
 import dev.mosey.node.keeper.WorkloadListener;
 import dev.mosey.node.keeper.WorkloadSpec;
 import dev.mosey.node.keeper.WorkloadStream;
+import dev.mosey.node.user.ClassLocation;
+import dev.mosey.node.user.HelperJvm;
 import dev.mosey.program.worker.Worker;
 import java.io.File;
 import java.io.IOException;
@@ -27,7 +28,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,17 +39,15 @@ import org.slf4j.LoggerFactory;
 final class WorkerJvm {
   private static final Logger LOG = LoggerFactory.getLogger(WorkerJvm.class);
   private static final String CLASS_PATH =
-      Stream.of(
+      HelperJvm.classPath(
+          List.of(
               Worker.class,
               ObjectMapper.class,
               JsonFactory.class,
               JsonProperty.class,
               CBORFactory.class,
               Jdk8Module.class,
-              JavaTimeModule.class)
-          .map(type -> ClassLocation.of(type).toString())
-          .distinct()
-          .collect(Collectors.joining(":"));
+              JavaTimeModule.class));
 
   private static final String ARCHIVE_NAME = archiveName();
 
@@ -116,13 +114,10 @@ final class WorkerJvm {
   /** Returns the launcher with options for a fast, silent start. */
   private List<String> javaCommand() {
     String launcher = settings.java().command();
-    return List.of(
-        launcher.isEmpty()
-            ? Path.of(System.getProperty("java.home"), "bin", "java").toString()
-            : launcher,
-        "-XX:+UseSerialGC",
-        "-XX:-UsePerfData",
-        "-Xlog:disable");
+    return Stream.concat(
+            Stream.of(launcher.isEmpty() ? HelperJvm.java() : launcher),
+            HelperJvm.QUIET_OPTIONS.stream())
+        .toList();
   }
 
   /** Returns the keeper's specification for a worker with the given profile. */

@@ -3,13 +3,12 @@ package dev.mosey.node.host.live;
 import dev.mosey.linux.Flags;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.LiveTools;
-import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.user.Account;
+import dev.mosey.node.user.Launcher;
 import dev.mosey.policy.eligibility.MachineCompatibility;
 import dev.mosey.policy.script.SearchPath;
 import dev.mosey.protocol.option.TimeFactor;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -117,25 +116,14 @@ public record LiveProbe(
     List<String> command = new ArrayList<>(tools.command(UnaryOperator.identity()));
     command.addAll(List.of("-p", "-w", Long.toString(stepTimeout.toMillis())));
     try {
-      ProcessBuilder builder =
-          new ProcessBuilder(
-              tools.isMultiUser() ? Keepers.commandAsUser(NOBODY, "/", command) : command);
-      if (tools.isMultiUser()) {
-        builder.environment().clear();
-        builder.environment().put("PATH", SearchPath.DEFAULT);
-      }
-      Process process = builder.redirectError(ProcessBuilder.Redirect.DISCARD).start();
-      process.getOutputStream().close();
-      if (!process.waitFor(stepTimeout.multipliedBy(STEPS))) {
-        process.destroyForcibly();
-        return TIMED_OUT;
-      }
-      return parse(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
+      Launcher launcher =
+          tools.isMultiUser()
+              ? Launcher.isolated(command).as(NOBODY).with(Map.of("PATH", SearchPath.DEFAULT))
+              : Launcher.inheriting(command);
+      Launcher.Result result = launcher.run(stepTimeout.multipliedBy(STEPS));
+      return result.hasTimedOut() ? TIMED_OUT : parse(result.text());
     } catch (IOException e) {
       return failed("cannot run the test migration: " + ErrorMessages.of(e));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return failed("the test migration was interrupted");
     }
   }
 

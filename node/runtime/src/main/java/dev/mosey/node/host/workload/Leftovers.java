@@ -3,9 +3,11 @@ package dev.mosey.node.host.workload;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
-import dev.mosey.node.keeper.Keepers;
 import dev.mosey.node.user.Account;
+import dev.mosey.node.user.Launcher;
+import dev.mosey.node.user.NativePrograms;
 import dev.mosey.node.user.Users;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -15,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,37 +64,30 @@ public record Leftovers(Users users, Path guestDirectory) {
       return "";
     }
     try {
-      ProcessBuilder builder = new ProcessBuilder(command(option)).redirectErrorStream(true);
-      builder.environment().clear();
-      Process process = builder.start();
-      try {
-        if (!process.waitFor(TIMEOUT)) {
-          throw new IOException("timed out");
-        }
-        return readStart(process.getInputStream());
-      } finally {
-        process.destroyForcibly();
+      String program = NativePrograms.path("mosd-live").toString();
+      Launcher.Result result =
+          Launcher.isolated(List.of(program, "-l", list().toString(), option))
+              .as(owner())
+              .mergingErrors()
+              .run(TIMEOUT);
+      if (result.hasTimedOut()) {
+        throw new IOException("timed out");
       }
+      return readStart(new ByteArrayInputStream(result.output()));
     } catch (IOException e) {
       LOG.warn("event=not-deleted path={} reason=\"{}\"", list(), ErrorMessages.of(e));
       return "cannot keep the task's temporary files: " + ErrorMessages.of(e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return "";
     }
   }
 
-  private List<String> command(String option) throws IOException {
-    String program = Keepers.nativeDirectory().resolve("mosd-live").toString();
-    List<String> command = List.of(program, "-l", list().toString(), option);
+  private @Nullable Account owner() throws IOException {
     if (users == Users.SINGLE_USER) {
-      return command;
+      return null;
     }
     // After a crash, only the directory's owner shows whose task it was.
     int uid = (int) Files.getAttribute(guestDirectory, "unix:uid", NOFOLLOW_LINKS);
     int gid = (int) Files.getAttribute(guestDirectory, "unix:gid", NOFOLLOW_LINKS);
-    Account owner = new Account("", uid, gid, List.of(), Path.of("/"), "");
-    return Keepers.commandAsUser(owner, "/", command);
+    return new Account("", uid, gid, List.of(), Path.of("/"), "");
   }
 
   private static String readStart(InputStream in) throws IOException {

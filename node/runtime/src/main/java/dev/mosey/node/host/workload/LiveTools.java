@@ -1,6 +1,6 @@
 package dev.mosey.node.host.workload;
 
-import dev.mosey.node.keeper.Keepers;
+import dev.mosey.node.user.NativePrograms;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 public record LiveTools(Path launcher, Path guard, String criu, boolean isMultiUser) {
   /** Locates the tools of this installation. */
   static LiveTools locate(String criu, boolean isMultiUser) {
-    Path programs = Keepers.nativeDirectory();
+    Path programs = NativePrograms.directory();
     Path bundledCriu = programs.resolve("criu").resolve("criu");
     String criuPath =
         !criu.isEmpty()

@@ -5,6 +5,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import dev.mosey.node.files.wire.FileNames;
 import dev.mosey.node.files.wire.RawPaths;
 import dev.mosey.node.software.store.Manifest.Item;
+import dev.mosey.node.user.Launcher;
 import dev.mosey.policy.files.ExportRules;
 import dev.mosey.policy.software.HostsFile;
 import dev.mosey.policy.software.SnapshotRules;
@@ -15,6 +16,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +38,8 @@ public final class HostParts {
   /** The first of these that has the C library is searched even without the loader's cache. */
   private static final List<String> LIBRARY_DIRECTORIES =
       List.of("/usr/lib/x86_64-linux-gnu", "/usr/lib/aarch64-linux-gnu", "/usr/lib64", "/usr/lib");
+
+  private static final Duration LDCONFIG_TIMEOUT = Duration.ofHours(1);
 
   private static final Pattern CACHE_LINE =
       Pattern.compile("\t(\\S+) \\(libc6,(?:x86-64|AArch64).*\\) => (/.*)");
@@ -208,14 +212,12 @@ public final class HostParts {
   }
 
   private static String ldconfig(String... arguments) {
-    ProcessBuilder command =
-        new ProcessBuilder(
-            Stream.concat(Stream.of("/sbin/ldconfig"), Stream.of(arguments)).toList());
+    List<String> command =
+        Stream.concat(Stream.of("/sbin/ldconfig"), Stream.of(arguments)).toList();
     try {
-      Process process = command.redirectErrorStream(true).start();
-      String output =
-          new String(process.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
-      if (process.onExit().join().exitValue() != 0) {
+      Launcher.Result result = Launcher.inheriting(command).mergingErrors().run(LDCONFIG_TIMEOUT);
+      String output = new String(result.output(), StandardCharsets.ISO_8859_1);
+      if (result.exitCode() != 0) {
         throw new IOException(output.lines().reduce((_, last) -> last).orElse("no output"));
       }
       return output;

@@ -3,8 +3,8 @@ package dev.mosey.node.files.daemon;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
-import dev.mosey.node.testcluster.TestUsers;
 import dev.mosey.node.user.SystemUsers;
+import dev.mosey.testkit.TestUsers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.linux.Libc;
 import dev.mosey.node.files.wire.Outcome;
-import dev.mosey.node.keeper.ClassLocation;
+import dev.mosey.node.user.ClassLocation;
 import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.mosey.node.gateway.route.ApiException;
-import dev.mosey.node.testcluster.Await;
 import dev.mosey.protocol.api.EventView;
+import dev.mosey.testkit.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

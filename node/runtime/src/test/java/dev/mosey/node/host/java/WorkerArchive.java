@@ -2,10 +2,10 @@ package dev.mosey.node.host.java;
 
 import dev.mosey.node.host.ProcessFixture;
 import dev.mosey.node.host.workload.HostSettings;
-import dev.mosey.node.keeper.ClassLocation;
 import dev.mosey.node.keeper.Keeper;
-import dev.mosey.node.testcluster.Await;
+import dev.mosey.node.user.ClassLocation;
 import dev.mosey.program.worker.Worker;
+import dev.mosey.testkit.Await;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,13 +1,13 @@
 package dev.mosey.node.host.workload;
 
-import static dev.mosey.node.testcluster.TestUsers.ANN;
-import static dev.mosey.node.testcluster.TestUsers.BOB;
+import static dev.mosey.testkit.TestUsers.ANN;
+import static dev.mosey.testkit.TestUsers.BOB;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.stream.FakeBlobStore;
-import dev.mosey.node.testcluster.TestUsers;
 import dev.mosey.node.user.SystemUsers;
 import dev.mosey.protocol.image.Trees;
+import dev.mosey.testkit.TestUsers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

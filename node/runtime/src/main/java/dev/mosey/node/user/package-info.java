@@ -1,5 +1,0 @@
-/**
- * File access on behalf of users: directly in single-user mode, or with each user's own credentials
- * in a multi-user cluster. Start at {@link Users}.
- */
-package dev.mosey.node.user;

@@ -55,7 +55,7 @@
       <resource>
         <!-- The published schemas, which openapi.json refers to. -->
         <directory>${mosey.root}/protocol/src/main/schema</directory>
-        <targetPath>dev/mosey/node/gateway/route/schema</targetPath>
+        <targetPath>dev/mosey/node/route/schema</targetPath>
         <excludes><exclude>index.json</exclude></excludes>
       </resource>
     </resources>

@@ -20,6 +20,7 @@ import com.tngtech.archunit.library.cycle_detection.CycleDetector;
 import com.tngtech.archunit.library.cycle_detection.Edge;
 import dev.mosey.deploy.SourceDependencies.Use;
 import dev.mosey.linux.ThreadCredentials;
+import dev.mosey.node.route.Route;
 import dev.mosey.node.store.disk.AtomicFile;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.JobSpec;
@@ -72,7 +73,11 @@ class ArchitectureTest {
           "load",
           "power",
           "schedule",
+          "route",
+          "query",
+          "snapshot",
           "handover",
+          "admission",
           "gateway",
           "boot");
 
@@ -92,7 +97,7 @@ class ArchitectureTest {
               // These run when the daemon starts or stops.
               "(NodeGuardian|ProcessHost|HomeActor)\\.(<init>|initialize|release)",
               "(Scheduler|LoadMonitor|Membership)\\.(<init>|initialize|release)",
-              "OutputReceiver.start|NativeKeeper.resumeAfterHandover|CriuCheckpointer.onAdopted",
+              "OutputReceiver.start|NativeKeeper.resumeAfterAdoption|CriuCheckpointer.onAdopted",
               // These use only /proc and /sys.
               "(LinuxMachine|RunQueue|OomKillDetector|SignalHandling|JobProcesses)\\..*",
               "(WorkloadCgroups|Pipes)\\..*|SlurmVariables.hostname",
@@ -221,6 +226,17 @@ class ArchitectureTest {
                     .anyMatch(call -> call.getTargetOwner().isEquivalentTo(ProcessBuilder.class)))
         .extracting(type -> type.getSimpleName())
         .containsExactlyInAnyOrder("Launcher", "NativeKeeper", "StandbyHomes");
+  }
+
+  /** The layers below it may only answer other nodes. */
+  @Test
+  void onlyGatewayServesClients() {
+    assertThat(CLASSES.get(Route.class).getMethods())
+        .filteredOn(method -> method.getName().matches("get|post|put|delete"))
+        .flatExtracting(JavaMethod::getCallsOfSelf)
+        .extracting(call -> call.getOriginOwner().getName())
+        .isNotEmpty()
+        .allMatch(caller -> caller.matches("dev.mosey.node.(gateway|route)[.].*"));
   }
 
   @Test

@@ -1,12 +1,14 @@
 package dev.mosey.node.config;
 
 import dev.mosey.linux.SystemCalls;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * A monotonic clock that keeps running while the machine is suspended. Leases are measured with
  * this clock. Its origin is the machine's boot, so readings are comparable between processes on one
  * machine, but not between machines.
  */
+@NullMarked
 @FunctionalInterface
 public interface BootClock {
   /** Milliseconds since boot. */

@@ -125,7 +125,7 @@ final class Frames {
         .putInt((int) settings.killTimeout().toMillis());
   }
 
-  void handOver(long timeoutMillis) {
+  void detach(long timeoutMillis) {
     beginFrame(HAND_OVER, 0, 4).putInt((int) timeoutMillis);
   }
 

@@ -35,28 +35,28 @@ public interface Keeper extends AutoCloseable {
 
   /**
    * Registers a listener for a workload of the previous daemon. Must be called before {@link
-   * #resumeAfterHandover}, which delivers the events held back during the handover.
+   * #resumeAfterAdoption}, which delivers the events held back while it was detached.
    */
   KeeperWorkload adopt(long id, WorkloadListener listener);
 
-  /** Resumes event delivery after a handover, and kills the workloads that were not adopted. */
-  void resumeAfterHandover();
+  /** Resumes event delivery after an adoption, and kills the workloads that were not adopted. */
+  void resumeAfterAdoption();
 
   /**
    * Stops delivering events, so that the next daemon can take over all workloads. A later {@link
    * #close} does nothing.
    *
-   * @param timeout how long to wait for the next daemon's {@link #resumeAfterHandover} before
+   * @param timeout how long to wait for the next daemon's {@link #resumeAfterAdoption} before
    *     killing the workloads
-   * @throws KeeperException if the workloads cannot be handed over
+   * @throws KeeperException if the workloads cannot be passed on
    */
-  KeeperHandoverState handOver(Duration timeout);
+  DetachedKeeper detach(Duration timeout);
 
   /**
-   * Adds the requests made since {@link #handOver} to the state, for the next daemon to send. Call
+   * Adds the requests made since {@link #detach} to the state, for the next daemon to send. Call
    * once no further requests can be made.
    */
-  KeeperHandoverState completeHandover(KeeperHandoverState state);
+  DetachedKeeper completeDetach(DetachedKeeper state);
 
   /** Kills all workloads, reports them as lost and stops the keeper. Blocks until they are gone. */
   @Override

@@ -57,7 +57,7 @@ sealed interface KeeperProcess {
    *
    * @throws IOException if they are not found in {@code /proc}
    */
-  default KeeperHandoverState prepareHandover(long lastWorkloadId) throws IOException {
+  default DetachedKeeper prepareDetach(long lastWorkloadId) throws IOException {
     Map<Integer, String> daemonPipes = pipes("self");
     Map<Integer, String> keeperPipes = pipes(Long.toString(pid()));
     Set<String> keeperPipeNames = Set.copyOf(keeperPipes.values());
@@ -79,7 +79,7 @@ sealed interface KeeperProcess {
     if (writeFd < 0 || readFd < 0 || stderrFd < 0) {
       throw new IOException("cannot find the pipes to mosd-keeper");
     }
-    return new KeeperHandoverState(
+    return new DetachedKeeper(
         pid(),
         SystemCalls.duplicate(writeFd),
         SystemCalls.duplicate(readFd),
@@ -157,7 +157,7 @@ sealed interface KeeperProcess {
 
   /** A keeper inherited across an exec, and therefore still a child of this process. */
   record Adopted(
-      KeeperHandoverState state,
+      DetachedKeeper state,
       OutputStream toKeeper,
       InputStream fromKeeper,
       InputStream stderr,
@@ -168,7 +168,7 @@ sealed interface KeeperProcess {
      *
      * @throws IOException if a descriptor is not open
      */
-    static Adopted of(KeeperHandoverState state) throws IOException {
+    static Adopted of(DetachedKeeper state) throws IOException {
       FileOutputStream out = new FileOutputStream("/proc/self/fd/" + state.toKeeper());
       FileInputStream in = new FileInputStream("/proc/self/fd/" + state.fromKeeper());
       FileInputStream stderr = new FileInputStream("/proc/self/fd/" + state.complaints());

@@ -36,7 +36,7 @@ public final class Keepers {
    * @throws KeeperException if that keeper is gone
    */
   public static Keeper adopt(
-      KeeperHandoverState state, KeeperSettings settings, String fence, Consumer<String> onExit) {
+      DetachedKeeper state, KeeperSettings settings, String fence, Consumer<String> onExit) {
     return NativeKeeper.adopt(state, settings, fence, onExit);
   }
 

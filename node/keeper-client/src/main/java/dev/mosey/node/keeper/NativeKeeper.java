@@ -74,7 +74,7 @@ final class NativeKeeper implements Keeper {
   private final ConcurrentHashMap<Long, NativeKeeperWorkload> workloads = new ConcurrentHashMap<>();
   private final AtomicLong lastWorkloadId = new AtomicLong();
   private final CountDownLatch welcomeReceived = new CountDownLatch(1);
-  private final CountDownLatch handoverAcked = new CountDownLatch(1);
+  private final CountDownLatch detachAcked = new CountDownLatch(1);
   private final AtomicBoolean isClosing = new AtomicBoolean();
   private final Thread reader;
 
@@ -82,13 +82,13 @@ final class NativeKeeper implements Keeper {
   private boolean needsHandshake;
 
   /** The state from the previous daemon, or null. */
-  private KeeperHandoverState inheritedState;
+  private DetachedKeeper inheritedState;
 
   private final Object queueLock = new Object();
   private Frames queue = new Frames();
   private QueueState queueState = QueueState.OPEN;
 
-  /** Requests made after the handover began, which the next daemon sends. */
+  /** Requests made after {@link #detach}, which the next daemon sends. */
   private final Frames deferredFrames = new Frames();
 
   private final AtomicLong heartbeatsUnanswered = new AtomicLong();
@@ -130,12 +130,12 @@ final class NativeKeeper implements Keeper {
 
   /**
    * Takes over the previous daemon's keeper, which sends nothing until {@link
-   * #resumeAfterHandover}.
+   * #resumeAfterAdoption}.
    *
    * @throws KeeperException if that keeper is gone
    */
   static NativeKeeper adopt(
-      KeeperHandoverState state, KeeperSettings settings, String fence, Consumer<String> onExit) {
+      DetachedKeeper state, KeeperSettings settings, String fence, Consumer<String> onExit) {
     try {
       NativeKeeper keeper =
           new NativeKeeper(settings, fence, onExit, KeeperProcess.Adopted.of(state));
@@ -181,7 +181,7 @@ final class NativeKeeper implements Keeper {
   }
 
   @Override
-  public void resumeAfterHandover() {
+  public void resumeAfterAdoption() {
     if (!needsHandshake) {
       return;
     }
@@ -190,21 +190,21 @@ final class NativeKeeper implements Keeper {
   }
 
   @Override
-  public KeeperHandoverState handOver(Duration timeout) {
+  public DetachedKeeper detach(Duration timeout) {
     synchronized (queueLock) {
       requireOpenQueue();
-      queue.handOver(timeout.toMillis());
+      queue.detach(timeout.toMillis());
       // The writer drains the queue, which ends with HAND_OVER.
       queueState = QueueState.HANDING_OVER;
       queueLock.notifyAll();
     }
     try {
-      if (!handoverAcked.await(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+      if (!detachAcked.await(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         throw new KeeperException(
             KeeperException.Reason.ENDED, "the task supervisor (mosd-keeper) is not responding");
       }
       reader.join();
-      return process.prepareHandover(lastWorkloadId.get());
+      return process.prepareDetach(lastWorkloadId.get());
     } catch (IOException e) {
       throw new KeeperException(KeeperException.Reason.ENDED, e.getMessage(), e);
     } catch (InterruptedException e) {
@@ -214,7 +214,7 @@ final class NativeKeeper implements Keeper {
   }
 
   @Override
-  public KeeperHandoverState completeHandover(KeeperHandoverState state) {
+  public DetachedKeeper completeDetach(DetachedKeeper state) {
     Map<Long, Integer> stdinCapacities = new HashMap<>();
     for (NativeKeeperWorkload workload : workloads.values()) {
       int capacity = workload.inputCapacity(WorkloadStream.STDIN);
@@ -359,7 +359,7 @@ final class NativeKeeper implements Keeper {
 
   @Override
   public void close() {
-    if (handoverAcked.getCount() == 0) {
+    if (detachAcked.getCount() == 0) {
       return;
     }
     isClosing.set(true);
@@ -456,7 +456,7 @@ final class NativeKeeper implements Keeper {
         while (handleNextFrame(buffer)) {
           lastFrameNanos = System.nanoTime();
         }
-        if (handoverAcked.getCount() == 0) {
+        if (detachAcked.getCount() == 0) {
           return;
         }
         buffer.compact();
@@ -504,7 +504,7 @@ final class NativeKeeper implements Keeper {
         welcomeReceived.countDown();
       }
       case Frames.ALIVE -> heartbeatsUnanswered.set(0);
-      case Frames.HAND_OVER_ACK -> handoverAcked.countDown();
+      case Frames.HAND_OVER_ACK -> detachAcked.countDown();
       case Frames.INHERITED -> {
         if (!workloads.containsKey(id)) {
           send(frames -> frames.emptyFrame(Frames.KILL, id));

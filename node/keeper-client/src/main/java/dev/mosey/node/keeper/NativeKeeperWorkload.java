@@ -215,7 +215,7 @@ final class NativeKeeperWorkload implements KeeperWorkload {
         : exit;
   }
 
-  /** Restores the free space in the stdin window after a handover. */
+  /** Restores the free space in the stdin window after an adoption. */
   void restoreStdinCapacity(int capacity) {
     stdinCapacity.set(capacity);
   }

@@ -18,10 +18,10 @@ public final class ProcessExec {
    * pipes.
    *
    * @param command the executable's path and its arguments
-   * @param keeperState the keeper's handover state, or null
+   * @param keeperState the detached keeper, or null
    * @throws IllegalStateException if the exec fails
    */
-  public static void exec(List<String> command, KeeperHandoverState keeperState) {
+  public static void exec(List<String> command, DetachedKeeper keeperState) {
     int nextFd = FIRST_NONSTANDARD_FD;
     int[] inheritedFds =
         keeperState == null

@@ -93,7 +93,7 @@ public final class WorkloadCgroups {
   /**
    * Creates a cgroup for a workload to join.
    *
-   * @param name identifies the workload, also across a daemon handover
+   * @param name identifies the workload, also across a reload of the daemon
    * @return the cgroup's directory, or null if cgroups are unavailable or the workload needs none
    */
   public synchronized Path create(String name, Resources request) {

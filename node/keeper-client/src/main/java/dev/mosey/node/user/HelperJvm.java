@@ -86,7 +86,7 @@ public final class HelperJvm {
           "-XX:-AOTAdapterCaching",
           "-XX:-AOTStubCaching");
     }
-    Path cache = ClassLocation.of(main).getParent().resolveSibling("cache").resolve(name);
+    Path cache = ClassLocation.of(main).resolveSibling("../cache").normalize().resolve(name);
     return Files.isReadable(cache)
         ? List.of(
             "-XX:AOTCache=" + cache,

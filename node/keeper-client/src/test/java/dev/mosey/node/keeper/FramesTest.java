@@ -55,7 +55,7 @@ class FramesTest {
     writers.put("thaw", frames -> frames.emptyFrame(Frames.THAW, 7));
     writers.put("kill", frames -> frames.emptyFrame(Frames.KILL, 7));
     writers.put("stats", frames -> frames.emptyFrame(Frames.STATS, 7));
-    writers.put("hand over", frames -> frames.handOver(30_000));
+    writers.put("hand over", frames -> frames.detach(30_000));
     return writers;
   }
 

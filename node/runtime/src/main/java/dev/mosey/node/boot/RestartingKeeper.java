@@ -1,8 +1,8 @@
 package dev.mosey.node.boot;
 
+import dev.mosey.node.keeper.DetachedKeeper;
 import dev.mosey.node.keeper.Keeper;
 import dev.mosey.node.keeper.KeeperException;
-import dev.mosey.node.keeper.KeeperHandoverState;
 import dev.mosey.node.keeper.KeeperWorkload;
 import dev.mosey.node.keeper.WorkloadCgroups;
 import dev.mosey.node.keeper.WorkloadListener;
@@ -113,25 +113,25 @@ final class RestartingKeeper implements Keeper {
   }
 
   @Override
-  public void resumeAfterHandover() {
+  public void resumeAfterAdoption() {
     try {
-      current.resumeAfterHandover();
+      current.resumeAfterAdoption();
     } catch (KeeperException e) {
       onKeeperExit(e.getMessage());
     }
   }
 
   @Override
-  public KeeperHandoverState handOver(Duration timeout) {
+  public DetachedKeeper detach(Duration timeout) {
     synchronized (this) {
       closed = true;
     }
-    return current.handOver(timeout);
+    return current.detach(timeout);
   }
 
   @Override
-  public KeeperHandoverState completeHandover(KeeperHandoverState state) {
-    return current.completeHandover(state);
+  public DetachedKeeper completeDetach(DetachedKeeper state) {
+    return current.completeDetach(state);
   }
 
   @Override

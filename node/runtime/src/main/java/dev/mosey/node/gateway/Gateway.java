@@ -1,5 +1,15 @@
 package dev.mosey.node.gateway;
 
+import dev.mosey.node.admission.Admission;
+import dev.mosey.node.admission.CopyAdmission;
+import dev.mosey.node.admission.HandoverPlanner;
+import dev.mosey.node.admission.HandoverSubmissions;
+import dev.mosey.node.admission.SoftwareChoice;
+import dev.mosey.node.admission.SpecBuilder;
+import dev.mosey.node.admission.Submissions;
+import dev.mosey.node.admission.SubmitDirectoryCheck;
+import dev.mosey.node.admission.SubmitRules;
+import dev.mosey.node.admission.Updates;
 import dev.mosey.node.cluster.ClusterKey;
 import dev.mosey.node.cluster.ClusterLifecycle;
 import dev.mosey.node.cluster.Transport;
@@ -11,19 +21,18 @@ import dev.mosey.node.files.daemon.ExportPlanner;
 import dev.mosey.node.files.daemon.FileService;
 import dev.mosey.node.files.daemon.Resumption;
 import dev.mosey.node.gateway.auth.KeyApi;
-import dev.mosey.node.gateway.copy.Copies;
 import dev.mosey.node.gateway.doctor.DoctorApi;
 import dev.mosey.node.gateway.doctor.FactCollector;
 import dev.mosey.node.gateway.events.Events;
 import dev.mosey.node.gateway.guests.HostFallback;
 import dev.mosey.node.gateway.guests.LocalGuestsApi;
+import dev.mosey.node.gateway.handover.HandoverApi;
 import dev.mosey.node.gateway.http.HttpServer;
 import dev.mosey.node.gateway.jobs.DependencyApi;
 import dev.mosey.node.gateway.jobs.DirectoriesApi;
 import dev.mosey.node.gateway.jobs.FileAccessExplainer;
 import dev.mosey.node.gateway.jobs.HistoryTotalsApi;
 import dev.mosey.node.gateway.jobs.JobsApi;
-import dev.mosey.node.gateway.jobs.LastHandovers;
 import dev.mosey.node.gateway.jobs.MigrateApi;
 import dev.mosey.node.gateway.jobs.MovesApi;
 import dev.mosey.node.gateway.jobs.ProcessApi;
@@ -41,35 +50,32 @@ import dev.mosey.node.gateway.nodes.TunesApi;
 import dev.mosey.node.gateway.nodes.WakeApi;
 import dev.mosey.node.gateway.number.NumberAllocator;
 import dev.mosey.node.gateway.number.NumberDirectory;
-import dev.mosey.node.gateway.query.ActorQueries;
-import dev.mosey.node.gateway.query.ClusterQueries;
-import dev.mosey.node.gateway.query.HomeReader;
-import dev.mosey.node.gateway.query.JobNumbers;
-import dev.mosey.node.gateway.query.NodeActors;
-import dev.mosey.node.gateway.query.NodeBlobs;
-import dev.mosey.node.gateway.query.PeerGateways;
-import dev.mosey.node.gateway.query.RestartNotices;
-import dev.mosey.node.gateway.query.TaskUsageHistories;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.gateway.software.SoftwareApi;
-import dev.mosey.node.gateway.submit.Admission;
-import dev.mosey.node.gateway.submit.CopyAdmission;
-import dev.mosey.node.gateway.submit.HandoverPlanner;
-import dev.mosey.node.gateway.submit.HandoverSubmissions;
 import dev.mosey.node.gateway.submit.SubmitApi;
-import dev.mosey.node.gateway.submit.SubmitDirectoryCheck;
-import dev.mosey.node.gateway.submit.SubmitRules;
 import dev.mosey.node.gateway.submit.UpdateApi;
 import dev.mosey.node.handover.StoredCopies;
+import dev.mosey.node.handover.service.HandoverService;
+import dev.mosey.node.handover.service.LastHandovers;
 import dev.mosey.node.home.TaskInputs;
 import dev.mosey.node.home.history.JobHistory;
 import dev.mosey.node.home.output.FinishedResults;
 import dev.mosey.node.host.GuestDirectories;
 import dev.mosey.node.host.LinkProbe;
 import dev.mosey.node.power.PowerState;
+import dev.mosey.node.query.ActorQueries;
+import dev.mosey.node.query.ClusterQueries;
+import dev.mosey.node.query.HomeReader;
+import dev.mosey.node.query.JobNumbers;
+import dev.mosey.node.query.NodeActors;
+import dev.mosey.node.query.NodeBlobs;
+import dev.mosey.node.query.PeerGateways;
+import dev.mosey.node.query.RestartNotices;
+import dev.mosey.node.query.TaskUsageHistories;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.Route;
 import dev.mosey.node.schedule.TaskOutcome;
+import dev.mosey.node.snapshot.ClusterSoftware;
 import dev.mosey.node.software.SoftwareService;
 import dev.mosey.node.store.output.OutputStore;
 import dev.mosey.node.stream.AttachedStreams;
@@ -175,8 +181,8 @@ public final class Gateway {
   private final LinksApi links;
   private final DirectoriesApi directories;
   private final JobFiles jobFiles;
-  private final SoftwareApi software;
-  private final Copies copies;
+  private final ClusterSoftware software;
+  private final HandoverService copies;
   private final LastHandovers lastHandovers;
   private final RollbackApi rollback;
   private final ActorSystem<?> system;
@@ -215,7 +221,7 @@ public final class Gateway {
     this.numberAllocator = createNumberAllocator(dependencies.dataDirectory());
     JobNumbers numbers = registerNumbers();
     ForgetNodeApi forgetNodeApi =
-        new ForgetNodeApi(queries, self, dependencies.cluster(), jobs, clusterQueries);
+        new ForgetNodeApi(queries, self, dependencies.cluster(), clusterQueries);
     forgetNodeApi.register(api);
     this.nodes =
         new NodesApi(queries, self, dependencies.features(), clusterQueries, wake::isAsleep);
@@ -269,21 +275,22 @@ public final class Gateway {
         (home, user) -> dependencies.cluster().records().get().wasIdle(home, user));
   }
 
-  private SoftwareApi registerSoftware(Dependencies dependencies) {
-    SoftwareApi softwareApi =
-        new SoftwareApi(
+  private ClusterSoftware registerSoftware(Dependencies dependencies) {
+    ClusterSoftware service =
+        new ClusterSoftware(
             dependencies.software(),
             queries,
             clusterQueries,
             dependencies.dataDirectory(),
             dependencies.isDeputy(),
             blockingExecutor);
-    softwareApi.register(api);
-    return softwareApi;
+    service.register(api);
+    new SoftwareApi(service, clusterQueries).register(api);
+    return service;
   }
 
-  private Copies createCopies(Dependencies dependencies) {
-    return new Copies(
+  private HandoverService createCopies(Dependencies dependencies) {
+    return new HandoverService(
         dependencies.dataDirectory(),
         dependencies.files(),
         dependencies.software(),
@@ -405,10 +412,16 @@ public final class Gateway {
                 dependencies.users(),
                 settings.files(),
                 dependencies.isDeputy()),
-            software.choice(dependencies.users(), dependencies.hasDiskSpace()),
+            new SoftwareChoice(
+                clusterQueries.self(),
+                software.ownService(),
+                software.announcer()::onSubmitted,
+                dependencies.users(),
+                dependencies.hasDiskSpace()),
             createCopyAdmission(dependencies),
             blockingExecutor);
-    copies.register(api, jobs);
+    copies.register(api);
+    HandoverApi.register(api, copies, jobs, clusterQueries, dependencies.users(), blockingExecutor);
     SubmitRules rules =
         new SubmitRules(
             settings.leaseShort(),
@@ -416,21 +429,24 @@ public final class Gateway {
             settings.grace(),
             settings.defaultMoveMode(),
             Tunes.DEFAULTS);
-    new SubmitApi(
+    Submissions submissions =
+        new Submissions(
             queries,
             dependencies.isHome(),
-            rules,
+            new SpecBuilder(
+                clusterQueries.self(), rules, dependencies.blobs(), dependencies.clock()),
             admission,
             new HandoverSubmissions(copies, lastHandovers, blockingExecutor),
             dependencies.blobs(),
-            jobs,
+            jobs::find,
             numbers,
             clusterQueries,
-            dependencies.clock(),
-            blockingExecutor)
-        .register(api);
-    new UpdateApi(queries, jobs, numbers, clusterQueries, dependencies.clock(), admission)
-        .register(api);
+            blockingExecutor);
+    SubmitApi.register(api, submissions);
+    submissions.register(api);
+    Updates updates =
+        new Updates(queries, jobs::find, numbers, clusterQueries, dependencies.clock(), admission);
+    new UpdateApi(queries, jobs, clusterQueries, updates).register(api);
   }
 
   private CopyAdmission createCopyAdmission(Dependencies dependencies) {
@@ -441,7 +457,7 @@ public final class Gateway {
         planner,
         dependencies.users(),
         queries,
-        jobs,
+        jobs::find,
         clusterQueries.self());
   }
 
@@ -471,7 +487,7 @@ public final class Gateway {
     return copies.stored();
   }
 
-  public SoftwareApi software() {
+  public ClusterSoftware software() {
     return software;
   }
 

@@ -5,8 +5,8 @@ import dev.mosey.node.host.ProcessHost.HandoverResult;
 import dev.mosey.node.host.guest.ProcessCommand;
 import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.HostHandoverState;
+import dev.mosey.node.keeper.DetachedKeeper;
 import dev.mosey.node.keeper.Keeper;
-import dev.mosey.node.keeper.KeeperHandoverState;
 import dev.mosey.node.stream.Attachments;
 import dev.mosey.node.stream.StreamHandoverState;
 import dev.mosey.policy.host.Guest;
@@ -42,7 +42,7 @@ final class HostHandover {
 
   private record ReadyTimeout() implements Step {}
 
-  private record KeeperDone(KeeperHandoverState keeperState) implements Step {}
+  private record KeeperDone(DetachedKeeper keeperState) implements Step {}
 
   private record KeeperFailed(String reason) implements Step {}
 
@@ -61,7 +61,7 @@ final class HostHandover {
   private final Map<ProcessId, HostHandoverState.GuestState> guestStates = new LinkedHashMap<>();
   private ProcessHost.HandOver request;
   private Runnable beforeKeeperHandover;
-  private KeeperHandoverState keeperState;
+  private DetachedKeeper keeperState;
   private List<StreamHandoverState> streams;
   private boolean isKeeperHandoverStarted;
   private HostHandoverState hostState;
@@ -100,7 +100,7 @@ final class HostHandover {
     beforeKeeperHandover.run();
     Duration timeout = request.takeoverTimeout();
     context.pipeToSelf(
-        CompletableFuture.supplyAsync(() -> keeper.handOver(timeout)),
+        CompletableFuture.supplyAsync(() -> keeper.detach(timeout)),
         (state, failure) ->
             failure == null
                 ? new KeeperDone(state)
@@ -153,7 +153,7 @@ final class HostHandover {
     }
     hostState =
         new HostHandoverState(
-            keeper.completeHandover(keeperState),
+            keeper.completeDetach(keeperState),
             state.oldestSession(),
             guestStates.values().stream()
                 .filter(entry -> expectedIds.contains(entry.guest().id()))

@@ -386,7 +386,7 @@ public final class ProcessHost {
    */
   private void resumeKeeperIfAllAdopted() {
     if (pendingAdoptions == 0) {
-      dependencies.keeper().resumeAfterHandover();
+      dependencies.keeper().resumeAfterAdoption();
     }
   }
 

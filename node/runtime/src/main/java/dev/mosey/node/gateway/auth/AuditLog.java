@@ -2,14 +2,14 @@ package dev.mosey.node.gateway.auth;
 
 import static dev.mosey.policy.right.Permission.ADMINISTRATOR;
 
-import dev.mosey.node.gateway.query.ClusterQueries;
-import dev.mosey.node.gateway.query.NodeLists;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Requester;
-import dev.mosey.node.gateway.route.Route;
-import dev.mosey.node.gateway.route.Schema;
+import dev.mosey.node.query.ClusterQueries;
+import dev.mosey.node.query.NodeLists;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Requester;
+import dev.mosey.node.route.Route;
+import dev.mosey.node.route.Schema;
 import dev.mosey.node.store.disk.LineFiles;
 import dev.mosey.protocol.api.AuditView;
 import dev.mosey.protocol.api.Page;

@@ -1,7 +1,7 @@
 package dev.mosey.node.gateway.auth;
 
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.mosey.node.gateway.auth;
 
-import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.route.ApiException;
 import dev.mosey.policy.right.Principal;
 import java.nio.file.Path;
 import java.util.Locale;

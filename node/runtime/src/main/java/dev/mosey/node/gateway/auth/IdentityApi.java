@@ -2,10 +2,10 @@ package dev.mosey.node.gateway.auth;
 
 import static dev.mosey.policy.right.Permission.AUTHENTICATED;
 
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
-import dev.mosey.node.gateway.route.Schema;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Route;
+import dev.mosey.node.route.Schema;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 

@@ -1,9 +1,9 @@
 package dev.mosey.node.gateway.auth;
 
-import dev.mosey.node.gateway.query.ClusterQueries;
-import dev.mosey.node.gateway.route.ApiException;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.query.ClusterQueries;
+import dev.mosey.node.route.ApiException;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.id.JobId;

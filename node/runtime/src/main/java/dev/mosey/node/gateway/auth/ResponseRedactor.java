@@ -2,12 +2,12 @@ package dev.mosey.node.gateway.auth;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mosey.node.gateway.query.ClusterQueries;
-import dev.mosey.node.gateway.query.TaskSelection;
-import dev.mosey.node.gateway.route.AccessRule;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.query.ClusterQueries;
+import dev.mosey.node.query.TaskSelection;
+import dev.mosey.node.route.AccessRule;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Route;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.json.Json;

@@ -1,8 +1,8 @@
 package dev.mosey.node.gateway.doctor;
 
 import dev.mosey.node.cluster.MembershipView;
-import dev.mosey.node.gateway.query.ActorQueries;
 import dev.mosey.node.load.LoadView;
+import dev.mosey.node.query.ActorQueries;
 import dev.mosey.node.schedule.SchedulerView;
 import dev.mosey.node.user.Account;
 import dev.mosey.node.user.UnknownUserException;

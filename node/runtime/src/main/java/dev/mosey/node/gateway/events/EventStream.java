@@ -2,11 +2,11 @@ package dev.mosey.node.gateway.events;
 
 import static dev.mosey.policy.right.Permission.AUTHENTICATED;
 
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiException;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
-import dev.mosey.node.gateway.route.Transfer;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiException;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Route;
+import dev.mosey.node.route.Transfer;
 import dev.mosey.protocol.api.EventView;
 import dev.mosey.protocol.json.Json;
 import java.time.Duration;

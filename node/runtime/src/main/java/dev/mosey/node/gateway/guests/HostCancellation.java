@@ -2,11 +2,11 @@ package dev.mosey.node.gateway.guests;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mosey.node.gateway.guests.LocalGuestsApi.HostedTask;
-import dev.mosey.node.gateway.query.ClusterQueries;
-import dev.mosey.node.gateway.query.TaskSelection;
-import dev.mosey.node.gateway.route.ApiException;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.query.ClusterQueries;
+import dev.mosey.node.query.TaskSelection;
+import dev.mosey.node.route.ApiException;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
 import dev.mosey.policy.home.message.TaskFilter;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;

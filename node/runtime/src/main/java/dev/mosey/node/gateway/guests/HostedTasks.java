@@ -2,8 +2,8 @@ package dev.mosey.node.gateway.guests;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mosey.node.gateway.guests.LocalGuestsApi.HostedTask;
-import dev.mosey.node.gateway.query.TaskSelection;
 import dev.mosey.node.home.history.JobViews;
+import dev.mosey.node.query.TaskSelection;
 import dev.mosey.policy.home.books.TaskRangeSet;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;

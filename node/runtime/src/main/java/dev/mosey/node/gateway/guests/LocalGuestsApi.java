@@ -1,15 +1,15 @@
 package dev.mosey.node.gateway.guests;
 
-import dev.mosey.node.gateway.query.ActorQueries;
-import dev.mosey.node.gateway.query.NodeLists;
-import dev.mosey.node.gateway.query.OutputQuery;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiException;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.home.history.HostedTaskView;
 import dev.mosey.node.host.ProcessHost;
+import dev.mosey.node.query.ActorQueries;
+import dev.mosey.node.query.NodeLists;
+import dev.mosey.node.query.OutputQuery;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiException;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Route;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.NodeName;

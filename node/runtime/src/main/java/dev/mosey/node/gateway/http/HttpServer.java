@@ -1,21 +1,21 @@
 package dev.mosey.node.gateway.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.mosey.node.admission.SpecBuilder;
 import dev.mosey.node.gateway.auth.AccessCheck;
 import dev.mosey.node.gateway.auth.Authenticator;
 import dev.mosey.node.gateway.metrics.RequestTimer;
-import dev.mosey.node.gateway.query.RestartNotices;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiException;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.OutputPart;
-import dev.mosey.node.gateway.route.Requester;
-import dev.mosey.node.gateway.route.Route;
-import dev.mosey.node.gateway.route.RoutePattern;
-import dev.mosey.node.gateway.route.Transfer;
 import dev.mosey.node.gateway.submit.StreamingSubmit;
-import dev.mosey.node.gateway.submit.SubmitApi;
+import dev.mosey.node.query.RestartNotices;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiException;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.OutputPart;
+import dev.mosey.node.route.Requester;
+import dev.mosey.node.route.Route;
+import dev.mosey.node.route.RoutePattern;
+import dev.mosey.node.route.Transfer;
 import dev.mosey.policy.right.Principal;
 import dev.mosey.protocol.api.Problem;
 import dev.mosey.protocol.id.NodeName;
@@ -280,7 +280,9 @@ public final class HttpServer {
     routes.api().checkQuery(apiRequest);
     return submission.taskList() == null
         ? serveApi(requester, apiRequest)
-        : handle(requester, SubmitApi.withTaskList(apiRequest, submission))
+        : handle(
+                requester,
+                SpecBuilder.withTaskList(apiRequest, submission.taskList(), submission.listName()))
             .thenApply(HttpServer::jsonResponse);
   }
 

@@ -2,13 +2,13 @@ package dev.mosey.node.gateway.http;
 
 import static dev.mosey.policy.right.Permission.SELF;
 
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiException;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
-import dev.mosey.node.gateway.route.Schema;
-import dev.mosey.node.gateway.route.Transfer;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiException;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Route;
+import dev.mosey.node.route.Schema;
+import dev.mosey.node.route.Transfer;
 import dev.mosey.node.stream.JobPorts;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.attach.Tunnel;

@@ -1,8 +1,8 @@
 package dev.mosey.node.gateway.http;
 
-import dev.mosey.node.gateway.query.NodeBlobs;
-import dev.mosey.node.gateway.route.ApiException;
 import dev.mosey.node.gateway.submit.StreamingSubmit;
+import dev.mosey.node.query.NodeBlobs;
+import dev.mosey.node.route.ApiException;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Blob;

@@ -1,6 +1,6 @@
 package dev.mosey.node.gateway.http;
 
-import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.route.ApiException;
 import dev.mosey.protocol.id.Sha256;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,8 +1,9 @@
 package dev.mosey.node.gateway.jobs;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Schema;
+import dev.mosey.node.route.ApiException;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Schema;
 import dev.mosey.policy.home.message.BooksReply;
 import dev.mosey.policy.reason.ExitReasons;
 import dev.mosey.protocol.api.JobView;
@@ -21,7 +22,7 @@ public final class ControlReplies {
   /** Returns the number of tasks that a command changed, or throws the home's refusal. */
   public static int changedTasks(BooksReply reply) {
     if (reply instanceof BooksReply.Refused refusal) {
-      throw JobsApi.toApiException(refusal);
+      throw ApiException.of(refusal);
     }
     return ((BooksReply.Done) reply).tasks();
   }

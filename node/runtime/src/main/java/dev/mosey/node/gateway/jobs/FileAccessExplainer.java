@@ -2,12 +2,12 @@ package dev.mosey.node.gateway.jobs;
 
 import dev.mosey.node.files.daemon.HostMounts;
 import dev.mosey.node.files.daemon.TaskMount;
-import dev.mosey.node.gateway.query.ClusterQueries;
-import dev.mosey.node.gateway.query.JobReader;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.query.ClusterQueries;
+import dev.mosey.node.query.JobReader;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Route;
 import dev.mosey.policy.files.OutsidePaths;
 import dev.mosey.policy.home.books.TaskRangeSet;
 import dev.mosey.protocol.api.JobView;

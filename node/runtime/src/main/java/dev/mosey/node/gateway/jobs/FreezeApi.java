@@ -1,12 +1,12 @@
 package dev.mosey.node.gateway.jobs;
 
-import dev.mosey.node.gateway.query.ActorQueries;
-import dev.mosey.node.gateway.query.JobReader;
-import dev.mosey.node.gateway.query.ProcessFollower;
-import dev.mosey.node.gateway.query.TaskSelection;
-import dev.mosey.node.gateway.route.ApiException;
-import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.home.Home;
+import dev.mosey.node.query.ActorQueries;
+import dev.mosey.node.query.JobReader;
+import dev.mosey.node.query.ProcessFollower;
+import dev.mosey.node.query.TaskSelection;
+import dev.mosey.node.route.ApiException;
+import dev.mosey.node.route.ApiResponse;
 import dev.mosey.policy.eligibility.LiveDefault;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.BooksReply;
@@ -147,7 +147,7 @@ final class FreezeApi {
         .thenCompose(
             reply -> {
               if (reply instanceof BooksReply.Refused refusal) {
-                throw JobsApi.toApiException(refusal);
+                throw ApiException.of(refusal);
               }
               return request.shouldWait()
                   ? waiter.await(request)

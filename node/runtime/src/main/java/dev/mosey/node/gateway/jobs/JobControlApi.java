@@ -3,16 +3,17 @@ package dev.mosey.node.gateway.jobs;
 import static dev.mosey.policy.right.Permission.ADMINISTRATOR;
 import static dev.mosey.policy.right.Permission.OWNER;
 
-import dev.mosey.node.gateway.query.JobReader;
-import dev.mosey.node.gateway.query.TaskSelection;
-import dev.mosey.node.gateway.route.AccessRule;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiException;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
-import dev.mosey.node.gateway.route.Schema;
-import dev.mosey.node.gateway.spec.SpecFields;
+import dev.mosey.node.admission.SpecFields;
+import dev.mosey.node.query.ActorQueries;
+import dev.mosey.node.query.JobReader;
+import dev.mosey.node.query.TaskSelection;
+import dev.mosey.node.route.AccessRule;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiException;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Route;
+import dev.mosey.node.route.Schema;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.home.message.TaskFilter;
 import dev.mosey.policy.right.Permission;
@@ -95,13 +96,20 @@ public final class JobControlApi {
       String host,
       Boolean cancel) {}
 
+  private final ActorQueries queries;
   private final JobsApi jobs;
   private final JobReader reader;
   private final StepLookup steps;
   private final OlderHostSignals olderHosts;
 
-  JobControlApi(JobsApi jobs, JobReader reader, StepLookup steps, OlderHostSignals olderHosts) {
+  JobControlApi(
+      ActorQueries queries,
+      JobsApi jobs,
+      JobReader reader,
+      StepLookup steps,
+      OlderHostSignals olderHosts) {
     this.olderHosts = olderHosts;
+    this.queries = queries;
     this.jobs = jobs;
     this.reader = reader;
     this.steps = steps;
@@ -306,7 +314,8 @@ public final class JobControlApi {
           List<Run> tasks = id.positions(indices);
           // A range may begin with an index that the array does not have.
           int first = tasks == null ? ProcessId.SINGLE : indices.indexAt(tasks.getFirst().from());
-          return jobs.askHome(command.apply(id.job().number(), tasks))
+          return queries
+              .askHome(command.apply(id.job().number(), tasks))
               .thenApply(ControlReplies::changedTasks)
               .thenCompose(
                   count ->

@@ -5,27 +5,25 @@ import static dev.mosey.policy.right.Permission.OWNER;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import dev.mosey.node.gateway.guests.HostFallback;
-import dev.mosey.node.gateway.query.ActorQueries;
-import dev.mosey.node.gateway.query.ClusterQueries;
-import dev.mosey.node.gateway.query.JobQueries;
-import dev.mosey.node.gateway.query.JobReader;
-import dev.mosey.node.gateway.query.OutputQuery;
-import dev.mosey.node.gateway.query.ProcessFollower;
-import dev.mosey.node.gateway.query.TaskExplainer;
-import dev.mosey.node.gateway.query.TaskRange;
-import dev.mosey.node.gateway.query.TaskSelection;
-import dev.mosey.node.gateway.route.AccessRule;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiException;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
-import dev.mosey.node.gateway.route.Schema;
-import dev.mosey.node.gateway.route.Transfer;
-import dev.mosey.node.home.Home;
+import dev.mosey.node.handover.service.LastHandovers;
 import dev.mosey.node.home.history.HomeQuery;
-import dev.mosey.policy.home.message.BooksCommand;
-import dev.mosey.policy.home.message.BooksReply;
+import dev.mosey.node.query.ActorQueries;
+import dev.mosey.node.query.ClusterQueries;
+import dev.mosey.node.query.JobQueries;
+import dev.mosey.node.query.JobReader;
+import dev.mosey.node.query.OutputQuery;
+import dev.mosey.node.query.ProcessFollower;
+import dev.mosey.node.query.TaskExplainer;
+import dev.mosey.node.query.TaskRange;
+import dev.mosey.node.query.TaskSelection;
+import dev.mosey.node.route.AccessRule;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiException;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Route;
+import dev.mosey.node.route.Schema;
+import dev.mosey.node.route.Transfer;
 import dev.mosey.policy.tune.Tune;
 import dev.mosey.policy.tune.Tunes;
 import dev.mosey.protocol.api.JobView;
@@ -393,27 +391,6 @@ public final class JobsApi {
         "run 'mosq listall' to see active jobs, or 'mosq history' for finished ones");
   }
 
-  /** Sends a command to the local home, which replies after syncing to disk. */
-  public CompletableFuture<BooksReply> askHome(BooksCommand command) {
-    return queries.ask(queries.actors().home(), replyTo -> new Home.Request(command, replyTo));
-  }
-
-  /** Converts a refusal by the home to an API error. */
-  public static ApiException toApiException(BooksReply.Refused refusal) {
-    int status =
-        switch (refusal.code()) {
-          case "not-found" -> 404;
-          case "bad-request" -> 400;
-          case "ended", "not-running", "not-frozen", "not-pending", "conflict" -> 409;
-          case "too-large" -> 413;
-          case "deferred" -> 507;
-          case "not-open", "closing", "busy", "too-many" -> 503;
-          default -> 422;
-        };
-    return new ApiException(
-        status, refusal.code().replace('-', '_'), refusal.message(), refusal.hint());
-  }
-
   private CompletableFuture<ApiResponse> await(ApiRequest request, TaskSelection id) {
     long deadline =
         System.nanoTime()
@@ -508,6 +485,7 @@ public final class JobsApi {
   /** Returns the part that runs commands on the local home's jobs. */
   public JobControlApi control() {
     return new JobControlApi(
+        queries,
         this,
         reader,
         new StepLookup(clusterQueries),

@@ -1,6 +1,6 @@
 package dev.mosey.node.gateway.jobs;
 
-import dev.mosey.node.gateway.route.OutputPart;
+import dev.mosey.node.route.OutputPart;
 import dev.mosey.node.user.UserPath;
 import dev.mosey.node.user.Users;
 import java.io.IOException;

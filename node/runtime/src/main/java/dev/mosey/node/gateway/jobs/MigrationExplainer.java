@@ -1,14 +1,14 @@
 package dev.mosey.node.gateway.jobs;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.mosey.node.gateway.query.ActorQueries;
-import dev.mosey.node.gateway.query.ClusterQueries;
-import dev.mosey.node.gateway.query.TaskExplainer;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiException;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.query.ActorQueries;
+import dev.mosey.node.query.ClusterQueries;
+import dev.mosey.node.query.TaskExplainer;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiException;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Route;
 import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.balance.StayReason;
 import dev.mosey.policy.balance.WriteRate;

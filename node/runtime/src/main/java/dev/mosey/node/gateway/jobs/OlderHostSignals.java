@@ -1,8 +1,8 @@
 package dev.mosey.node.gateway.jobs;
 
 import dev.mosey.node.cluster.MembershipView;
-import dev.mosey.node.gateway.query.TaskSelection;
 import dev.mosey.node.home.history.HomeQuery;
+import dev.mosey.node.query.TaskSelection;
 import dev.mosey.policy.home.message.TaskFilter;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobView.State;

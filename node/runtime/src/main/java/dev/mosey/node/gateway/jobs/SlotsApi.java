@@ -1,12 +1,12 @@
 package dev.mosey.node.gateway.jobs;
 
-import dev.mosey.node.gateway.query.TaskSelection;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiException;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
-import dev.mosey.node.gateway.route.Schema;
+import dev.mosey.node.query.TaskSelection;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiException;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Route;
+import dev.mosey.node.route.Schema;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.right.Permission;
 import dev.mosey.policy.spread.Slots;

@@ -1,10 +1,10 @@
 package dev.mosey.node.gateway.jobs;
 
-import dev.mosey.node.gateway.query.ClusterQueries;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
+import dev.mosey.node.query.ClusterQueries;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Route;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.json.Json;

@@ -1,8 +1,8 @@
 package dev.mosey.node.gateway.metrics;
 
 import dev.mosey.node.cluster.MembershipView;
-import dev.mosey.node.gateway.route.ApiResponse;
 import dev.mosey.node.home.Home;
+import dev.mosey.node.route.ApiResponse;
 import dev.mosey.protocol.api.Problem;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Reason;

@@ -1,9 +1,9 @@
 package dev.mosey.node.gateway.metrics;
 
 import dev.mosey.node.cluster.MembershipView;
-import dev.mosey.node.gateway.query.ActorQueries;
-import dev.mosey.node.gateway.route.Api;
 import dev.mosey.node.home.Home;
+import dev.mosey.node.query.ActorQueries;
+import dev.mosey.node.route.Api;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,10 +1,10 @@
 package dev.mosey.node.gateway.metrics;
 
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.metrics.Histogram;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Route;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

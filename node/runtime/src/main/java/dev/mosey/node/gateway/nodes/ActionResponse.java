@@ -1,6 +1,6 @@
 package dev.mosey.node.gateway.nodes;
 
-import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.route.ApiResponse;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import java.util.LinkedHashMap;

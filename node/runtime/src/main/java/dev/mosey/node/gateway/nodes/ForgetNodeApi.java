@@ -4,17 +4,16 @@ import static dev.mosey.policy.right.Permission.ADMINISTRATOR;
 
 import dev.mosey.node.cluster.ClusterLifecycle;
 import dev.mosey.node.cluster.MembershipView;
-import dev.mosey.node.gateway.jobs.JobsApi;
-import dev.mosey.node.gateway.query.ActorQueries;
-import dev.mosey.node.gateway.query.ClusterQueries;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiException;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
-import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.host.workload.ErrorMessages;
+import dev.mosey.node.query.ActorQueries;
+import dev.mosey.node.query.ClusterQueries;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiException;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Route;
+import dev.mosey.node.route.Schema;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
@@ -40,19 +39,16 @@ public final class ForgetNodeApi {
   private final ActorQueries queries;
   private final NodeName self;
   private final ClusterLifecycle cluster;
-  private final JobsApi jobs;
   private final ClusterQueries clusterQueries;
 
   public ForgetNodeApi(
       ActorQueries queries,
       NodeName self,
       ClusterLifecycle cluster,
-      JobsApi jobs,
       ClusterQueries clusterQueries) {
     this.queries = queries;
     this.self = self;
     this.cluster = cluster;
-    this.jobs = jobs;
     this.clusterQueries = clusterQueries;
   }
 
@@ -213,7 +209,7 @@ public final class ForgetNodeApi {
     }
     ApiResponse success = ApiResponse.ok(Map.of("node", node));
     if (action == Action.TRUST) {
-      return jobs.askHome(new BooksCommand.TrustHost(node)).thenApply(reply -> success);
+      return queries.askHome(new BooksCommand.TrustHost(node)).thenApply(reply -> success);
     }
     CompletableFuture<Void> hostAck =
         queries
@@ -222,7 +218,7 @@ public final class ForgetNodeApi {
             .thenCompose(saved -> queries.awaitSaved(self, saved));
     return hostAck
         .thenCombine(
-            jobs.askHome(new BooksCommand.ForgetNode(node)), (hostReply, homeReply) -> success)
+            queries.askHome(new BooksCommand.ForgetNode(node)), (hostReply, homeReply) -> success)
         .thenCombine(
             cluster.forget(node, queries.timeout()),
             (response, isDurable) -> isDurable ? response : NOT_DURABLE);

@@ -2,13 +2,13 @@ package dev.mosey.node.gateway.nodes;
 
 import static dev.mosey.policy.right.Permission.AUTHENTICATED;
 
-import dev.mosey.node.gateway.query.ActorQueries;
-import dev.mosey.node.gateway.query.TaskUsageHistories;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
-import dev.mosey.node.gateway.route.Schema;
 import dev.mosey.node.home.HomeView;
+import dev.mosey.node.query.ActorQueries;
+import dev.mosey.node.query.TaskUsageHistories;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Route;
+import dev.mosey.node.route.Schema;
 import dev.mosey.policy.load.LoadHistory;
 import dev.mosey.protocol.load.LoadReport;
 import java.nio.file.Path;

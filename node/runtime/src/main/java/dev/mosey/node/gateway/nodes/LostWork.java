@@ -1,8 +1,8 @@
 package dev.mosey.node.gateway.nodes;
 
-import dev.mosey.node.gateway.query.ClusterQueries;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiRequest;
+import dev.mosey.node.query.ClusterQueries;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiRequest;
 import dev.mosey.node.schedule.Scheduler;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.NodeName;

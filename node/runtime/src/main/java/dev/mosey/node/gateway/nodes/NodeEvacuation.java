@@ -1,8 +1,8 @@
 package dev.mosey.node.gateway.nodes;
 
-import dev.mosey.node.gateway.query.ActorQueries;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.query.ActorQueries;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiResponse;
 import dev.mosey.node.schedule.Scheduler;
 import dev.mosey.policy.balance.BalanceDecision.Stay;
 import dev.mosey.policy.balance.StayReason;

@@ -2,13 +2,13 @@ package dev.mosey.node.gateway.nodes;
 
 import static dev.mosey.policy.right.Permission.ADMINISTRATOR;
 
-import dev.mosey.node.gateway.query.ClusterQueries;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiException;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
-import dev.mosey.node.gateway.route.Schema;
+import dev.mosey.node.query.ClusterQueries;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiException;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Route;
+import dev.mosey.node.route.Schema;
 import dev.mosey.protocol.id.NodeName;
 import java.time.Duration;
 import java.util.Map;

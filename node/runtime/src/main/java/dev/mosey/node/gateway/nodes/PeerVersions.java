@@ -1,7 +1,7 @@
 package dev.mosey.node.gateway.nodes;
 
 import dev.mosey.node.cluster.MembershipView;
-import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.route.ApiResponse;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.json.Json;

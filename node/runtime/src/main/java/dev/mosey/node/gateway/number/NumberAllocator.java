@@ -2,12 +2,12 @@ package dev.mosey.node.gateway.number;
 
 import dev.mosey.node.cluster.ClusterLifecycle;
 import dev.mosey.node.cluster.MembershipView;
-import dev.mosey.node.gateway.query.ClusterQueries;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.home.history.NumberedJob;
+import dev.mosey.node.query.ClusterQueries;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Route;
 import dev.mosey.node.store.disk.JsonFile;
 import dev.mosey.policy.number.NumberLedger;
 import dev.mosey.policy.number.NumberRange;

@@ -1,13 +1,13 @@
 package dev.mosey.node.gateway.number;
 
-import dev.mosey.node.gateway.query.ClusterQueries;
-import dev.mosey.node.gateway.query.JobNumbers;
-import dev.mosey.node.gateway.query.PeerGateways;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
 import dev.mosey.node.home.history.NumberedJob;
+import dev.mosey.node.query.ClusterQueries;
+import dev.mosey.node.query.JobNumbers;
+import dev.mosey.node.query.PeerGateways;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Route;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.json.Json;

@@ -1,4 +1,4 @@
-/** Connects the installed software of nodes to jobs and peers. Start at {@code SoftwareApi}. */
+/** Serves the routes for snapshots of installed software. */
 @NullMarked
 package dev.mosey.node.gateway.software;
 

@@ -2,16 +2,18 @@ package dev.mosey.node.gateway.submit;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.mosey.node.admission.Draft.Occasion;
+import dev.mosey.node.admission.JobChanges;
+import dev.mosey.node.admission.Updates;
 import dev.mosey.node.gateway.jobs.ControlReplies;
 import dev.mosey.node.gateway.jobs.JobsApi;
-import dev.mosey.node.gateway.query.TaskSelection;
-import dev.mosey.node.gateway.route.AccessRule;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
-import dev.mosey.node.gateway.route.Schema;
-import dev.mosey.node.gateway.submit.Draft.Occasion;
+import dev.mosey.node.query.TaskSelection;
+import dev.mosey.node.route.AccessRule;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Route;
+import dev.mosey.node.route.Schema;
 import dev.mosey.policy.files.CopyLayout;
 import dev.mosey.policy.home.message.BooksCommand;
 import dev.mosey.policy.reason.InterruptionReasons;
@@ -44,9 +46,9 @@ final class RetryApi {
   record RetryRequest(Boolean failedOnly, Boolean running, Boolean hold) {}
 
   private final JobsApi jobs;
-  private final UpdateApi updates;
+  private final Updates updates;
 
-  RetryApi(JobsApi jobs, UpdateApi updates) {
+  RetryApi(JobsApi jobs, Updates updates) {
     this.jobs = jobs;
     this.updates = updates;
   }
@@ -87,7 +89,7 @@ final class RetryApi {
   }
 
   private CompletableFuture<ApiResponse> apply(
-      TaskSelection id, RetryRequest flags, UpdateApi.Change change, boolean isChanged) {
+      TaskSelection id, RetryRequest flags, Updates.Change change, boolean isChanged) {
     if (isChanged && !id.isWholeJob()) {
       change.draft().warn("the changes apply to all later starts of tasks of " + id.job());
     }

@@ -2,66 +2,43 @@ package dev.mosey.node.gateway.submit;
 
 import static dev.mosey.policy.right.Permission.OWNER;
 
+import dev.mosey.node.admission.Draft;
+import dev.mosey.node.admission.JobChanges;
+import dev.mosey.node.admission.Updates;
 import dev.mosey.node.gateway.jobs.ControlReplies;
 import dev.mosey.node.gateway.jobs.JobsApi;
-import dev.mosey.node.gateway.query.ActorQueries;
-import dev.mosey.node.gateway.query.ClusterQueries;
-import dev.mosey.node.gateway.query.JobNumbers;
-import dev.mosey.node.gateway.query.TaskSelection;
-import dev.mosey.node.gateway.route.AccessRule;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiException;
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
-import dev.mosey.node.gateway.route.Route;
-import dev.mosey.node.gateway.route.Schema;
+import dev.mosey.node.query.ActorQueries;
+import dev.mosey.node.query.ClusterQueries;
+import dev.mosey.node.query.TaskSelection;
+import dev.mosey.node.route.AccessRule;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiException;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
+import dev.mosey.node.route.Route;
+import dev.mosey.node.route.Schema;
 import dev.mosey.policy.home.HomeMachine;
-import dev.mosey.policy.home.books.Job;
 import dev.mosey.policy.home.message.BooksCommand;
-import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.id.JobId;
-import dev.mosey.protocol.id.NodeName;
-import dev.mosey.protocol.id.ProcessId;
-import dev.mosey.protocol.job.After;
-import dev.mosey.protocol.job.JobSpec;
 import java.time.Duration;
-import java.time.InstantSource;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 
 /**
  * Serves the route that changes an unfinished job. The job's home validates and stores the change.
  */
 public final class UpdateApi {
-  /** The number of jobs that are searched for a dependency cycle that spans several homes. */
-  private static final int CYCLE_SEARCH_MAX = 200;
-
   private final ActorQueries queries;
   private final JobsApi jobs;
-  private final JobNumbers numbers;
   private final ClusterQueries clusterQueries;
-  private final InstantSource clock;
-  private final Admission admission;
+  private final Updates updates;
 
   public UpdateApi(
-      ActorQueries queries,
-      JobsApi jobs,
-      JobNumbers numbers,
-      ClusterQueries clusterQueries,
-      InstantSource clock,
-      Admission admission) {
-    this.admission = admission;
+      ActorQueries queries, JobsApi jobs, ClusterQueries clusterQueries, Updates updates) {
     this.queries = queries;
     this.jobs = jobs;
-    this.numbers = numbers;
     this.clusterQueries = clusterQueries;
-
-    this.clock = clock;
+    this.updates = updates;
   }
 
   public void register(Api api) {
@@ -70,7 +47,7 @@ public final class UpdateApi {
             .request(new Schema(JobChanges.schema().toString()))
             .response(ControlReplies.SCHEMA)
             .accessRule(AccessRule.PRIORITY));
-    new RetryApi(jobs, this).register(api);
+    new RetryApi(jobs, updates).register(api);
   }
 
   private CompletableFuture<ApiResponse> route(ApiRequest request, List<String> captures) {
@@ -110,96 +87,23 @@ public final class UpdateApi {
     }
     List<String> fields = new JobChanges(request).fields();
     return jobs.requireJob(id)
-        .thenCompose(_ -> currentSpec(id))
+        .thenCompose(_ -> updates.currentSpec(id))
         .thenApply(
-            spec ->
-                spec.orElseThrow(
-                    () -> JobsApi.toApiException(HomeMachine.evictedRefusal(id.job()))))
-        .thenCompose(base -> prepare(Draft.Occasion.UPDATE, id, base, request))
+            spec -> spec.orElseThrow(() -> ApiException.of(HomeMachine.evictedRefusal(id.job()))))
+        .thenCompose(base -> updates.prepare(Draft.Occasion.UPDATE, id, base, request))
         .thenCompose(
             change ->
-                checkHosts(change.command())
+                updates
+                    .checkHosts(change.command())
                     .thenAccept(warning -> warning.ifPresent(change.draft()::warn))
                     .thenCompose(_ -> apply(id, change.command(), fields))
                     .thenApply(change.draft()::withWarnings));
   }
 
-  /** An admitted change, and the command that asks the home to store it. */
-  record Change(Draft draft, BooksCommand.Update command) {}
-
-  /** Admits a stored job with the changes in a request, which is null for a plain retry. */
-  CompletableFuture<Change> prepare(
-      Draft.Occasion occasion, TaskSelection id, JobSpec base, ApiRequest request) {
-    if (request == null) {
-      return admit(occasion, id.job(), base, /* changes= */ null);
-    }
-    return numbers
-        .resolveDependencies(request, SubmitApi.dependencies(new JobChanges(request).values()))
-        .orElseGet(() -> CompletableFuture.completedFuture(request))
-        .thenCompose(resolved -> admit(occasion, id.job(), base, new JobChanges(resolved)));
-  }
-
-  /** Returns an empty result for a job that the job records lack. */
-  CompletableFuture<Optional<JobSpec>> currentSpec(TaskSelection id) {
-    return queries.queryHome(view -> view.spec(id.job().number()));
-  }
-
-  private CompletableFuture<Change> admit(
-      Draft.Occasion occasion, JobId job, JobSpec base, JobChanges changes) {
-    Set<After> earlier = Set.copyOf(base.after());
-    return admission
-        .admit(_ -> Draft.changed(occasion, job.home(), base, changes, clock.instant()).of(job))
-        .thenCompose(
-            draft -> {
-              List<JobId> added =
-                  draft.spec().after().stream()
-                      .filter(dependency -> !earlier.contains(dependency))
-                      .map(After::job)
-                      .toList();
-              BooksCommand.Update command =
-                  new BooksCommand.Update(
-                      job.number(),
-                      base,
-                      draft.spec(),
-                      draft.request().priority(),
-                      changes != null && changes.needsPendingTasks());
-              return checkDependencies(job, added)
-                  .thenCompose(_ -> warnIfUnschedulable(draft))
-                  .thenApply(_ -> new Change(draft, command));
-            });
-  }
-
-  /** Returns a warning about the running tasks that keep their earlier time limit. */
-  private CompletableFuture<Optional<String>> checkHosts(BooksCommand.Update update) {
-    long limitMillis = update.spec().timeLimitMillis();
-    if (limitMillis == update.base().timeLimitMillis()) {
-      return CompletableFuture.completedFuture(Optional.empty());
-    }
-    return queries.queryHome(
-        view ->
-            join(
-                view.hasOverdueTask(update.job())
-                    ? Optional.of(
-                        "a task has passed its earlier time limit; unless it was suspended for that"
-                            + " long, it is already being terminated")
-                    : Optional.empty(),
-                checkHosts(update, view.hostsOf(update.job()))));
-  }
-
-  private Optional<String> checkHosts(BooksCommand.Update update, Set<NodeName> hosts) {
-    if (!hosts.isEmpty() && !Job.acceptsTimeLimit(update.base(), update.spec().timeLimitMillis())) {
-      return Optional.of("running tasks with a longer time limit keep it");
-    }
-    return NodeRequirements.checkTimeLimitChange(
-        update.spec(),
-        clusterQueries.nodes().stream()
-            .filter(node -> hosts.contains(node.name()) && !clusterQueries.isSelf(node.name()))
-            .toList());
-  }
-
   private CompletableFuture<ApiResponse> apply(
       TaskSelection id, BooksCommand.Update update, List<String> fields) {
-    return jobs.askHome(update)
+    return queries
+        .askHome(update)
         .thenApply(ControlReplies::changedTasks)
         .thenCompose(
             count ->
@@ -212,61 +116,5 @@ public final class UpdateApi {
                                 ControlReplies.updated(
                                     count, job, fields, update.needsPendingTasks()))))
         .thenApply(ApiResponse::ok);
-  }
-
-  /** Rejects new dependencies that do not exist, because they would cancel the job, and cycles. */
-  private CompletableFuture<Void> checkDependencies(JobId job, List<JobId> added) {
-    return ClusterQueries.allOf(
-            added.stream()
-                .map(
-                    id ->
-                        jobs.find(id.process(ProcessId.SINGLE))
-                            .thenApply(
-                                view ->
-                                    view.orElseThrow(
-                                        () ->
-                                            ApiException.refused(
-                                                "no such job to wait for: " + id))))
-                .toList())
-        .thenCompose(views -> checkCycle(job, views, new HashSet<>(added)));
-  }
-
-  private CompletableFuture<Void> checkCycle(JobId job, List<JobView> level, Set<JobId> visited) {
-    List<CompletableFuture<Optional<JobView>>> lookups = new ArrayList<>();
-    for (JobView view : level) {
-      if (view.after() == null || !Set.of("waiting", "held").contains(view.state())) {
-        continue;
-      }
-      for (String text : view.after()) {
-        JobId id = ProcessId.parse(text).jobId();
-        if (id.equals(job)) {
-          throw ApiException.badRequest(
-              "circular dependency: " + view.id() + " already waits for " + job);
-        }
-        if (visited.size() < CYCLE_SEARCH_MAX && visited.add(id)) {
-          lookups.add(jobs.find(id.process(ProcessId.SINGLE)));
-        }
-      }
-    }
-    return lookups.isEmpty()
-        ? CompletableFuture.completedFuture(null)
-        : ClusterQueries.allOf(lookups)
-            .thenCompose(
-                views ->
-                    checkCycle(job, views.stream().flatMap(Optional::stream).toList(), visited));
-  }
-
-  private CompletableFuture<Void> warnIfUnschedulable(Draft draft) {
-    return PlacementPreview.unschedulableReason(queries, draft.spec())
-        .exceptionally(failure -> Optional.empty())
-        .thenAccept(
-            reason ->
-                reason.ifPresent(
-                    text -> draft.warn("no node can currently run this job: " + text)));
-  }
-
-  private static Optional<String> join(Optional<String> warning, Optional<String> other) {
-    return Stream.concat(warning.stream(), other.stream())
-        .reduce((first, second) -> first + "; " + second);
   }
 }

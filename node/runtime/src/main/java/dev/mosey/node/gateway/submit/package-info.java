@@ -1,5 +1,2 @@
-/**
- * Validates a submission, builds the job specification and sends it to the home. Start at {@link
- * SubmitApi}.
- */
+/** Serves the routes that submit, update and retry jobs. */
 package dev.mosey.node.gateway.submit;

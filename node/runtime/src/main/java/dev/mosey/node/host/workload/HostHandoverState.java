@@ -3,7 +3,7 @@ package dev.mosey.node.host.workload;
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import dev.mosey.node.keeper.KeeperHandoverState;
+import dev.mosey.node.keeper.DetachedKeeper;
 import dev.mosey.node.stream.StreamHandoverState;
 import dev.mosey.policy.host.Guest;
 import dev.mosey.policy.host.HostMachine;
@@ -24,7 +24,7 @@ import java.util.List;
  *     received everything; absent in the state of older versions
  */
 public record HostHandoverState(
-    KeeperHandoverState keeper,
+    DetachedKeeper keeper,
     long since,
     List<GuestState> carried,
     List<StreamHandoverState> streams) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.mosey.node.gateway.http.HttpServer;
-import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.route.ApiException;
 import dev.mosey.policy.right.Principal;
 import java.io.IOException;
 import java.nio.file.Files;

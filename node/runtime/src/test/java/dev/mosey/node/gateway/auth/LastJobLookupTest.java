@@ -2,8 +2,8 @@ package dev.mosey.node.gateway.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mosey.node.gateway.route.ApiRequest;
-import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.route.ApiRequest;
+import dev.mosey.node.route.ApiResponse;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.Page;
 import dev.mosey.protocol.json.Json;

@@ -3,7 +3,7 @@ package dev.mosey.node.gateway.events;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.route.ApiException;
 import dev.mosey.protocol.api.EventView;
 import dev.mosey.testkit.Await;
 import java.io.IOException;

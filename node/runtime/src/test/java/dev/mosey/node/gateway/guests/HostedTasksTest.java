@@ -3,7 +3,7 @@ package dev.mosey.node.gateway.guests;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.gateway.guests.LocalGuestsApi.HostedTask;
-import dev.mosey.node.gateway.query.TaskSelection;
+import dev.mosey.node.query.TaskSelection;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.json.Json;
 import java.util.List;

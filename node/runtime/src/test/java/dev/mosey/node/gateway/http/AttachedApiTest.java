@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.mosey.node.cluster.StreamEndpoint;
-import dev.mosey.node.gateway.query.ActorQueries;
-import dev.mosey.node.gateway.query.NodeActors;
-import dev.mosey.node.gateway.route.Api;
-import dev.mosey.node.gateway.route.ApiException;
-import dev.mosey.node.gateway.route.ApiRequest;
 import dev.mosey.node.home.Home;
+import dev.mosey.node.query.ActorQueries;
+import dev.mosey.node.query.NodeActors;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.ApiException;
+import dev.mosey.node.route.ApiRequest;
 import dev.mosey.node.stream.AttachedStreams;
 import dev.mosey.node.stream.Attachments;
 import dev.mosey.node.stream.BlobFetcher;

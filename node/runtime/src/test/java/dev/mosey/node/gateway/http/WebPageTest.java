@@ -3,7 +3,7 @@ package dev.mosey.node.gateway.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mosey.node.gateway.route.ApiException;
+import dev.mosey.node.route.ApiException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;

@@ -2,6 +2,7 @@ package dev.mosey.node.gateway.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mosey.node.route.ApiException;
 import dev.mosey.policy.home.message.BooksReply;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -13,14 +14,11 @@ class JobsApiTest {
         .allSatisfy(
             code ->
                 assertThat(
-                        JobsApi.toApiException(new BooksReply.Refused(code, "line", "hint"))
+                        ApiException.of(new BooksReply.Refused(code, "line", "hint"))
                             .problem()
                             .status())
                     .isEqualTo(503));
-    assertThat(
-            JobsApi.toApiException(new BooksReply.Refused("full", "line", "hint"))
-                .problem()
-                .status())
+    assertThat(ApiException.of(new BooksReply.Refused("full", "line", "hint")).problem().status())
         .isEqualTo(422);
   }
 }

@@ -3,7 +3,7 @@ package dev.mosey.node.gateway.jobs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.cluster.MembershipView;
-import dev.mosey.node.gateway.query.TaskSelection;
+import dev.mosey.node.query.TaskSelection;
 import dev.mosey.policy.home.message.TaskFilter;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.Page;

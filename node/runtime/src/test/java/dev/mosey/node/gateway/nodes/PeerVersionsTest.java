@@ -3,7 +3,7 @@ package dev.mosey.node.gateway.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.cluster.MembershipView;
-import dev.mosey.node.gateway.route.ApiResponse;
+import dev.mosey.node.route.ApiResponse;
 import dev.mosey.protocol.id.BooksId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.job.Resources;

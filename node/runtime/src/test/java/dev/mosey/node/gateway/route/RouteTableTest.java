@@ -7,6 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.mosey.node.gateway.TestRoutes;
+import dev.mosey.node.route.AccessRule;
+import dev.mosey.node.route.Api;
+import dev.mosey.node.route.OpenApi;
+import dev.mosey.node.route.Route;
+import dev.mosey.node.route.Transfer;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
 import java.io.InputStream;

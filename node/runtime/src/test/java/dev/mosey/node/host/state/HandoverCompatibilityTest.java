@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.mosey.node.host.HostSpecs;
 import dev.mosey.node.host.workload.HostHandoverState;
-import dev.mosey.node.keeper.KeeperHandoverState;
+import dev.mosey.node.keeper.DetachedKeeper;
 import dev.mosey.node.store.disk.AtomicFile;
 import dev.mosey.node.store.disk.DiskSpaceMonitor;
 import dev.mosey.node.store.disk.StoreSettings;
@@ -112,7 +112,7 @@ class HandoverCompatibilityTest {
     Guest runningGuest = guest(spec, Guest.Phase.RUNNING, new Lease(9_000), null);
     HostHandoverState state =
         new HostHandoverState(
-            new KeeperHandoverState(11, 12, 13, 14, 15),
+            new DetachedKeeper(11, 12, 13, 14, 15),
             2,
             List.of(
                 new HostHandoverState.GuestState(

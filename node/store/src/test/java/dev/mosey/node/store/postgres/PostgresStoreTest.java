@@ -385,7 +385,7 @@ class PostgresStoreTest {
   }
 
   @Test
-  void onlyOriginalHomeNodeRequestsHandoverFromDeputy() {
+  void onlyOriginalHomeNodeRequestsRecordsFromDeputy() {
     // The lease is long enough that a busy machine does not make the deputy miss a renewal.
     sharedSettings = server.freshSchema(Duration.ofSeconds(4));
     SharedDatabase database = openDatabase();

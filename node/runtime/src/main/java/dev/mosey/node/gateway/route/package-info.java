@@ -1,5 +1,0 @@
-/**
- * Defines routes, requests and responses independently of the HTTP server, and generates the
- * OpenAPI document. Start at {@link Route}.
- */
-package dev.mosey.node.gateway.route;

@@ -1,0 +1,5 @@
+/**
+ * Fetches the data for admission and route handlers. Start at {@link ActorQueries} for this node's
+ * actors, and at {@link ClusterQueries} for other nodes.
+ */
+package dev.mosey.node.query;

@@ -1,0 +1,11 @@
+package dev.mosey.node.route;
+
+import dev.mosey.policy.right.Principal;
+
+/**
+ * The sender of an API request.
+ *
+ * @param principal the authenticated principal
+ * @param address the client's IP address
+ */
+public record Requester(Principal principal, String address) {}

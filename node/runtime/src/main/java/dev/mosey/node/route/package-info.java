@@ -1,0 +1,5 @@
+/**
+ * Defines routes, requests and responses independently of the HTTP server, and generates the
+ * OpenAPI document. Start at {@link Route}.
+ */
+package dev.mosey.node.route;

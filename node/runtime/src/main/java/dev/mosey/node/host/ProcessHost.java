@@ -9,7 +9,6 @@ import dev.mosey.node.host.output.Outbox;
 import dev.mosey.node.host.output.Outboxes;
 import dev.mosey.node.host.output.OutputBufferPool;
 import dev.mosey.node.host.state.DeferredSpool;
-import dev.mosey.node.host.workload.ErrorMessages;
 import dev.mosey.node.host.workload.HostHandoverState;
 import dev.mosey.node.store.blob.BlobReferences;
 import dev.mosey.policy.host.Capacity;
@@ -220,7 +219,7 @@ public final class ProcessHost {
 
   private record MachineInput(HostInput input) implements Internal {}
 
-  private record LaneStep(Runnable action) implements Internal {}
+  private record Continuation(Runnable action) implements Internal {}
 
   private record TimerTick() implements Internal {}
 
@@ -229,8 +228,6 @@ public final class ProcessHost {
   private record NotifyWatchers() implements Internal {}
 
   private record GuestAdopted() implements Internal {}
-
-  private record OfferPrepared(ProcessId id, String refusalReason) implements Internal {}
 
   private record GuestActorStopped(Key key, ActorRef<ProcessCommand> actor) implements Internal {}
 
@@ -247,12 +244,8 @@ public final class ProcessHost {
   private final StagedRestores stagedRestores;
   private final GuestProcess.Dependencies guestDependencies;
   private final Map<Key, ActorRef<ProcessCommand>> guestActors = new HashMap<>();
-  private final Map<ProcessId, List<ActorRef<MoveOutcome>>> migrationWaiters = new HashMap<>();
   private final Map<NodeName, Long> reportedAtMillis = new HashMap<>();
   private final CoalescingTimers<Command> batchTimers;
-
-  /** The latest migration offer per task whose reply waits for this node's preparations. */
-  private final Map<ProcessId, HostInput.OfferReceived> pendingOffers = new HashMap<>();
 
   /** The latest write of each home's job record ID. New guests of that home wait for it. */
   private final Map<NodeName, CompletableFuture<Void>> booksWrites = new HashMap<>();
@@ -263,6 +256,8 @@ public final class ProcessHost {
   private final OutgoingMessages outgoing;
   private final HostHandover handover;
   private final Lanes lanes;
+  private final MigrationRequests migrations;
+  private final IncomingOffers offers;
   private ActorRef<Integer> shutdownReplyTo;
   private HostInput.Mode mode = HostInput.Mode.OPEN;
   private int ticks;
@@ -312,6 +307,10 @@ public final class ProcessHost {
             outboxes);
     this.lanes =
         new Lanes(new LaneHost(), workloadFactory.services(), dependencies.transport(), outboxes);
+    this.migrations = new MigrationRequests(machine, dependencies, workloadFactory);
+    ActorRef<Command> self = context.getSelf();
+    this.offers =
+        new IncomingOffers(receiver, action -> self.tell(new Continuation(action)), this::handle);
     this.deferredSpool = new DeferredSpool(dependencies.stateStore());
     this.outgoing =
         new OutgoingMessages(
@@ -397,7 +396,7 @@ public final class ProcessHost {
             case Received received -> onEnvelope(received.envelope());
             case MachineInput wrapper -> handle(wrapper.input());
             case TimerTick ignored -> tick();
-            case LaneStep(var action) -> action.run();
+            case Continuation(var action) -> action.run();
             case GuestAdopted ignored -> {
               pendingAdoptions--;
               resumeKeeperIfAllAdopted();
@@ -407,9 +406,8 @@ public final class ProcessHost {
               report(report.home());
             }
             case NotifyWatchers ignored -> notifyWatchers();
-            case OfferPrepared prepared -> onOfferPrepared(prepared);
             case GuestActorStopped stopped -> onGuestActorStopped(stopped);
-            case MoveOut move -> moveOut(move);
+            case MoveOut move -> handle(migrations.begin(move));
             case ModeChanged changed -> {
               mode = changed.mode();
               handle(new HostInput.CapacityChanged(capacity, mode));
@@ -477,24 +475,6 @@ public final class ProcessHost {
     }
   }
 
-  private void onOfferPrepared(OfferPrepared prepared) {
-    HostInput.OfferReceived offer = pendingOffers.remove(prepared.id());
-    if (offer != null) {
-      handle(new HostInput.OfferReceived(offer.source(), offer.offer(), prepared.refusalReason()));
-    }
-  }
-
-  /** An offer that is still being prepared would otherwise reserve a slot after its withdrawal. */
-  private void onOfferWithdrawn(OfferWithdrawn withdrawn) {
-    HostInput.OfferReceived pending = pendingOffers.get(withdrawn.id());
-    if (pending != null
-        && pending.offer().incarnation() == withdrawn.incarnation()
-        && pending.offer().move() == withdrawn.move()) {
-      pendingOffers.remove(withdrawn.id());
-    }
-    handle(new HostInput.OfferWithdrawnReceived(withdrawn));
-  }
-
   private void onEnvelope(Envelope envelope) {
     NodeName source = envelope.from().node();
     switch (envelope.message()) {
@@ -506,29 +486,13 @@ public final class ProcessHost {
       }
       case WitnessRequest request -> handle(new HostInput.WitnessRequestReceived(request));
       case WitnessReply reply -> handle(new HostInput.WitnessReplyReceived(reply));
-      case Offer offer -> onOffer(source, offer);
+      case Offer offer -> offers.onOffer(source, offer);
       case OfferAnswer answer -> handle(new HostInput.OfferAnswerReceived(answer));
       case TakeImage request -> handle(new HostInput.TakeImageReceived(source, request));
       case ImageTaken ack -> handle(new HostInput.ImageTakenReceived(ack));
-      case OfferWithdrawn withdrawn -> onOfferWithdrawn(withdrawn);
+      case OfferWithdrawn withdrawn -> offers.onWithdrawn(withdrawn);
       case WireMessage other ->
           context.getLog().warn("event=unknown-message message={}", WireMessage.nameOf(other));
-    }
-  }
-
-  /**
-   * Replies to an offer once this node has prepared everything that the guest needs. The guest
-   * keeps running at the source until then.
-   */
-  private void onOffer(NodeName source, Offer offer) {
-    HostInput.OfferReceived input =
-        new HostInput.OfferReceived(source, offer, /* unsuitableReason= */ null);
-    if (pendingOffers.put(offer.id(), input) == null) {
-      context.pipeToSelf(
-          receiver.examineOffer(source, offer),
-          (refusal, failure) ->
-              new OfferPrepared(
-                  offer.id(), failure == null ? refusal.orElse(null) : ErrorMessages.of(failure)));
     }
   }
 
@@ -613,7 +577,7 @@ public final class ProcessHost {
       }
       case HostEffect.RememberBooks(var books) ->
           booksWrites.put(books.home(), dependencies.stateStore().saveBooks(books));
-      case HostEffect.MigrationFinished result -> onMigrationFinished(result);
+      case HostEffect.MigrationFinished result -> migrations.onFinished(result);
       case HostEffect.GuestsChanged ignored -> notifyWatchersSoon();
     }
   }
@@ -669,7 +633,7 @@ public final class ProcessHost {
 
     @Override
     public void execute(Runnable action) {
-      self.tell(new LaneStep(action));
+      self.tell(new Continuation(action));
     }
 
     @Override
@@ -750,8 +714,7 @@ public final class ProcessHost {
     lanes.tick();
     outboxes.retain((id, incarnation) -> machine.guest(id, incarnation) != null);
     stagedRestores.retainExpected(machine);
-    receiver.retainExpected(
-        id -> pendingOffers.containsKey(id) || machine.hasIncomingMigration(id));
+    receiver.retainExpected(id -> offers.isPending(id) || machine.hasIncomingMigration(id));
     for (Guest guest : deferredSpool.takeDue(monotonicMillis())) {
       spool(guest);
     }
@@ -782,44 +745,6 @@ public final class ProcessHost {
             .toList();
     ids.forEach(id -> handle(new HostInput.Cancel(id, request.user())));
     request.replyTo().tell(new Cancelled(dependencies.transport().self().node(), ids, spoolAll()));
-  }
-
-  private void moveOut(MoveOut move) {
-    migrationWaiters.computeIfAbsent(move.id(), id -> new ArrayList<>()).add(move.replyTo());
-    handle(
-        new HostInput.MoveOut(
-            move.id(),
-            move.target(),
-            move.reason(),
-            move.predictedGainSeconds(),
-            migratesDirectly(move.id())));
-  }
-
-  /** A home that announces no allowance is too old to tell a partial image from a checkpoint. */
-  private boolean migratesDirectly(ProcessId id) {
-    return workloadFactory.homeAllowances().of(id.home()).isPresent()
-        && machine.allGuests().stream()
-            .filter(guest -> guest.id().equals(id) && guest.phase() == Guest.Phase.RUNNING)
-            .anyMatch(
-                guest ->
-                    guest.spec().movesAsItIs()
-                        && dependencies.settings().direct().appliesTo(guest.estimatedBytes()));
-  }
-
-  private void onMigrationFinished(HostEffect.MigrationFinished result) {
-    List<ActorRef<MoveOutcome>> waiters = migrationWaiters.remove(result.id());
-    if (waiters == null) {
-      return;
-    }
-    MoveOutcome outcome =
-        new MoveOutcome(
-            result.id(),
-            result.target(),
-            result.failure(),
-            result.obstacle(),
-            result.pauseMillis(),
-            result.imageBytes());
-    waiters.forEach(waiter -> waiter.tell(outcome));
   }
 
   private void notifyWatchers() {

@@ -2,7 +2,6 @@ package dev.mosey.node.host.command;
 
 import dev.mosey.node.files.wire.Outcome;
 import dev.mosey.node.host.checkpoint.Checkpointer;
-import dev.mosey.node.host.checkpoint.SigtermMaskDetector;
 import dev.mosey.node.host.command.CommandSignals.Route;
 import dev.mosey.node.host.live.CriuCheckpointer;
 import dev.mosey.node.host.workload.CpuTime;
@@ -34,8 +33,6 @@ import dev.mosey.protocol.wire.Report.RefusalCode;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
@@ -49,16 +46,14 @@ import java.util.function.Consumer;
  *
  * <p>This class coordinates the life cycle. {@link CommandLauncher} prepares each spawn, {@link
  * CommandStreams} routes the streams, {@link CommandSignals} delivers signals, {@link CommandPause}
- * tracks the pause request, and {@link ResultCollector} stores the files after the exit.
+ * tracks the pause request, {@link CommandFreezer} and {@link CommandSaver} carry it out, and
+ * {@link ResultCollector} stores the files after the exit.
  */
 public sealed class CommandWorkload implements Workload permits LiveWorkload {
   private static final int SIGTERM = 15;
   private static final int SIGKILL = 9;
   private static final int SIGCONT = 18;
-  private static final long BRIEF_RESUMPTION_SECONDS = 5;
   private static final int KILLED_STATUS = 128 + SIGKILL;
-
-  private static final long SAVE_RETRY_NANOS = 5_000_000;
 
   /** Whether the program itself is running yet, as opposed to the helper that launches it. */
   private enum Startup {
@@ -83,6 +78,8 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
 
   final CommandStreams streams;
   final CommandSignals signals;
+  final CommandFreezer freezer;
+  final CommandSaver saver;
   private final CommandLauncher launcher;
   private final ResultCollector results;
   private final MemoryLimit memoryLimit;
@@ -110,12 +107,6 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
   /** The PID of the main process, or 0 until the keeper reports it. */
   private long pid;
 
-  /** True while the task is suspended because the machine's owner is active. */
-  private boolean isSuspended;
-
-  /** The number of freeze requests that the keeper has not confirmed yet. */
-  private int pendingFreezes;
-
   /** Set before {@link #adopt} if the task comes from a lane of this daemon. */
   private LaneOrigin laneOrigin;
 
@@ -139,6 +130,8 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     WorkDirectory workDirectory =
         request.spec().staging() == null ? null : new WorkDirectory(request, services);
     this.signals = new CommandSignals(request.spec(), services.blockingExecutor());
+    this.freezer = new CommandFreezer(this, services.blockingExecutor());
+    this.saver = new CommandSaver(this, checkpointer, services.blockingExecutor());
     this.streams = new CommandStreams(request, services, events, this::pid, signals);
     this.mountedFiles =
         request.files() == null
@@ -398,10 +391,6 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     return request.image() != null;
   }
 
-  final boolean isSuspended() {
-    return isSuspended;
-  }
-
   final boolean awaitsRenewal() {
     return request.awaitsRenewal(leaseBootMillis, services.bootMillis().getAsLong());
   }
@@ -436,7 +425,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
       kill();
       return;
     }
-    isSuspended = false;
+    freezer.setSuspended(false);
     keeperWorkload.thaw();
     signals.resume();
     keeperWorkload.signal(SIGTERM, Scope.GROUP);
@@ -474,96 +463,27 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
       events.accept(new WorkloadEvent.PauseFailed(pauseId, checkpointer.unsupportedReason()));
     } else if (checkpointer != null) {
       pause.beginSave(pauseId);
-      if (isSuspended) {
+      if (freezer.isSuspended()) {
         keeperWorkload.thaw(); // It must run to checkpoint.
       }
-      if (!tryRequestSave(pauseId, /* blocksSigterm= */ false)) {
-        services.blockingExecutor().execute(() -> requestSaveWhenReady(pauseId));
-      }
+      saver.request(pauseId);
     } else {
       pause.beginFreeze(pauseId);
-      updateFrozenState();
+      freezer.update();
     }
   }
 
   @Override
   public synchronized void setSuspended(boolean suspended) {
-    boolean hasChanged = isSuspended != suspended;
-    isSuspended = suspended;
+    boolean hasChanged = freezer.isSuspended() != suspended;
+    freezer.setSuspended(suspended);
     if (hasChanged && startup == Startup.STARTED && (checkpointer == null || !pause.isPending())) {
-      updateFrozenState();
+      freezer.update();
     }
     if (hasChanged && suspended) {
-      signals.suspend(this::resumeBriefly);
+      signals.suspend(freezer::resumeBriefly);
     } else if (hasChanged) {
       signals.resume();
-    }
-  }
-
-  /** Lets a suspended program handle a signal. If it does not exit, it is suspended again. */
-  private synchronized void resumeBriefly() {
-    if (isSuspendedWithoutPause()) {
-      keeperWorkload.thaw();
-      CompletableFuture.delayedExecutor(
-              BRIEF_RESUMPTION_SECONDS, TimeUnit.SECONDS, services.blockingExecutor())
-          .execute(this::suspendAgain);
-    }
-  }
-
-  private synchronized void suspendAgain() {
-    if (isSuspendedWithoutPause()) {
-      updateFrozenState();
-    }
-  }
-
-  private boolean isSuspendedWithoutPause() {
-    return isSuspended && hasActiveProgram() && !pause.isPending() && !pause.keepsFrozen();
-  }
-
-  /** Freezes the processes if the task is paused or suspended, and thaws them otherwise. */
-  private void updateFrozenState() {
-    if (keeperWorkload == null) {
-      return;
-    }
-    if (pause.keepsFrozen() || isSuspended) {
-      pendingFreezes++;
-      keeperWorkload.freeze();
-    } else {
-      keeperWorkload.thaw();
-    }
-  }
-
-  /**
-   * Requests a save if the program is ready for it.
-   *
-   * @param blocksSigterm true if SIGTERM has been blocked long enough to be considered deliberate
-   * @return false if the caller should retry
-   */
-  private synchronized boolean tryRequestSave(int pauseId, boolean blocksSigterm) {
-    if (pause.pendingId() != pauseId || keeperWorkload == null) {
-      return true;
-    }
-    if (!signals.tryBeginSave()) {
-      return false;
-    }
-    if (!checkpointer.requestSave(keeperWorkload, pid, blocksSigterm)) {
-      if (!pause.expectsSave()) {
-        signals.endSave();
-      }
-      return false;
-    }
-    pause.onSaveRequested();
-    return true;
-  }
-
-  /** Retries until the request is sent, the program exits or the pause is cancelled. */
-  final void requestSaveWhenReady(int pauseId) {
-    SigtermMaskDetector detector = SigtermMaskDetector.NONE;
-    checkpointer.prepareSave(pid());
-    while (!tryRequestSave(pauseId, detector.isPermanent())) {
-      LockSupport.parkNanos(SAVE_RETRY_NANOS);
-      detector = detector.sample(pid());
-      checkpointer.prepareSave(pid());
     }
   }
 
@@ -577,9 +497,9 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     boolean wasFreezing = checkpointer == null && pause.isPending();
     pause.cancel();
     onPauseCancelled();
-    if (wasFreezing || isSuspended) {
+    if (wasFreezing || freezer.isSuspended()) {
       pause.endFreeze();
-      updateFrozenState();
+      freezer.update();
     }
   }
 
@@ -596,7 +516,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
           .execute(() -> prepareAndSpawn(checkpoint.blob(), /* isFirstSpawn= */ false));
     } else {
       pause.endFreeze();
-      updateFrozenState();
+      freezer.update();
     }
   }
 
@@ -605,7 +525,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     if (!hasActiveProgram() || pause.isPending()) {
       return;
     }
-    if (isSuspended || awaitsRenewal()) {
+    if (freezer.isSuspended() || awaitsRenewal()) {
       events.accept(new WorkloadEvent.PauseFailed(CommandPause.NO_PAUSE, "the task is suspended"));
     } else if (checkpointer != null && checkpointer.unsupportedReason() != null) {
       events.accept(
@@ -637,7 +557,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     if (checkpointer != null
         && hasActiveProgram()
         && !pause.isPending()
-        && !isSuspended
+        && !freezer.isSuspended()
         && !awaitsRenewal()) {
       checkpointer.poll(keeperWorkload);
     }
@@ -705,13 +625,6 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
                   this::prepareProgramAndSpawn));
     } else {
       runAfterFlush(this::prepareProgramAndSpawn);
-    }
-  }
-
-  /** Freezes a suspended task again after it has run for a checkpoint. Needs the lock. */
-  final void restoreSuspension() {
-    if (isSuspended) {
-      updateFrozenState();
     }
   }
 
@@ -786,8 +699,8 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
       startup = Startup.STARTED;
       connectSignals(isRestore || (request.incarnation() > 1 && request.spec().move().moves()));
       streams.connect(workload);
-      if (isSuspended && !pause.isPending()) {
-        updateFrozenState();
+      if (freezer.isSuspended() && !pause.isPending()) {
+        freezer.update();
       }
       if (isRestore) {
         return;
@@ -907,8 +820,7 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     public void onFrozen(KeeperWorkload workload) {
       int pauseId;
       synchronized (CommandWorkload.this) {
-        // Only the reply to the latest freeze counts, since earlier ones may have been thawed.
-        if (--pendingFreezes > 0 || !pause.isPending() || checkpointer != null) {
+        if (!freezer.onFrozen() || !pause.isPending() || checkpointer != null) {
           return;
         }
         pauseId = pause.answer();

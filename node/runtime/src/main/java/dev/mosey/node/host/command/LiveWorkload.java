@@ -381,7 +381,7 @@ public final class LiveWorkload extends CommandWorkload {
             && criu.relaysSignals()
             && criu.canDump()
             && !pause.isPending()
-            && !isSuspended()
+            && !freezer.isSuspended()
             && !awaitsRenewal();
     // A sample looks at the job's open files, which would block without their home.
     if (migratesDirectly
@@ -425,7 +425,7 @@ public final class LiveWorkload extends CommandWorkload {
       streams.connect(processes());
       criu.resume(processes());
       connectSignals(/* isRestart= */ false);
-      restoreSuspension();
+      freezer.restoreSuspension();
     }
   }
 
@@ -450,12 +450,12 @@ public final class LiveWorkload extends CommandWorkload {
     if ((hasLostCopy || (refusal != null && refusal.mayRetry())) && pause.isPending()) {
       pause.endSave();
       int pauseId = pause.pendingId();
-      services.blockingExecutor().execute(() -> requestSaveWhenReady(pauseId));
+      services.blockingExecutor().execute(() -> saver.requestWhenReady(pauseId));
       return;
     }
     events.accept(
         new WorkloadEvent.PauseFailed(pause.answer(), refusal == null ? reason : refusal.reason()));
-    restoreSuspension();
+    freezer.restoreSuspension();
   }
 
   @Override

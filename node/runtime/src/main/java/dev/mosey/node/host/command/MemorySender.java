@@ -82,7 +82,7 @@ final class MemorySender {
 
   /** A suspended program loses nothing by a long pause, and its helper is suspended too. */
   void skipRoundsIfSuspended() {
-    if (current != null && current.isRequested && workload.isSuspended()) {
+    if (current != null && current.isRequested && workload.freezer.isSuspended()) {
       finish(current, /* failure= */ null);
     }
   }

@@ -15,7 +15,6 @@ import dev.mosey.node.host.workload.WorkloadServices;
 import dev.mosey.node.keeper.KeeperWorkload;
 import dev.mosey.node.keeper.WorkloadExit;
 import dev.mosey.node.keeper.WorkloadStream;
-import dev.mosey.node.software.JobSoftware;
 import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.node.stream.MemoryChannel;
 import dev.mosey.node.user.Users;
@@ -239,12 +238,6 @@ public final class CriuCheckpointer extends Checkpointer {
     phase = Phase.STARTING;
     isHelperCurrent = true;
     List<String> command = new ArrayList<>(tools.command(request::visiblePath));
-    DirectoryOrigin origin = request.spec().origin();
-    if (origin != null
-        && request.spec().staging() == null
-        && origin.path().equals(request.spec().cwd())) {
-      command.add("-s");
-    }
     if (isStaged) {
       command.add("-h");
     }
@@ -252,29 +245,7 @@ public final class CriuCheckpointer extends Checkpointer {
       command.addAll(List.of("-r", request.visiblePath(memorySocket).toString()));
       memorySocket = null;
     }
-    if (request.spec().options().startsPlain()) {
-      command.addAll(List.of("-n", services.node().value()));
-    }
-    command.addAll(List.of("-l", request.visiblePath(leftovers.list()).toString()));
-    if (request.spec().exports() != null) {
-      request.spec().exports().directories().forEach(path -> command.addAll(List.of("-x", path)));
-    }
-    command.addAll(List.of("-x", request.visiblePath(request.directory()).toString()));
-    if (request.snapshot() != null) {
-      // The task's mount table names the new tmpfs that hides this directory.
-      command.addAll(List.of("-x", request.visiblePath(request.snapshot().store()).toString()));
-    }
-    String keys = request.environment().get(JobSoftware.HOST_KEYS_VARIABLE);
-    if (keys != null) {
-      // A restored job has its first host's environment, so the tools read this in /proc/1/cmdline.
-      command.addAll(List.of("-x", request.visiblePath(Path.of(keys)).toString()));
-    }
-    for (Path directory : nodeDirectories()) {
-      command.addAll(List.of("-o", directory.toString()));
-    }
-    if (request.files() != null) {
-      command.addAll(List.of("-m", request.files().mount().anyExport()));
-    }
+    command.addAll(LiveOptions.of(request, services, leftovers));
     command.addAll(
         List.of(
             "-t",
@@ -282,18 +253,6 @@ public final class CriuCheckpointer extends Checkpointer {
             request.visiblePath(checkpoints.path()).toString()));
     command.addAll(program);
     return command;
-  }
-
-  /** The node's data change all the time, and so does the home directory of a desktop's owner. */
-  private List<Path> nodeDirectories() {
-    Path data = services.files().commonDirectory().toAbsolutePath().normalize();
-    // mosixd keeps its nodes' logs next to their data directories.
-    if (data.getParent().endsWith("mosey")) {
-      data = data.getParent();
-    }
-    Path home = Path.of(System.getProperty("user.home"));
-    boolean isJobsHome = home.toString().equals(request.environment().get("HOME"));
-    return isJobsHome ? List.of(data) : List.of(data, home);
   }
 
   @Override

@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.mosey</groupId>
   <artifactId>mosey</artifactId>
-  <version>0.4.0</version>
+  <version>0.5.0</version>
   <packaging>pom</packaging>
   <name>Mosey</name>
   <description>Pools Linux machines into one: jobs start where they finish soonest, and move while they run.</description>

@@ -33,22 +33,18 @@ public final class Bench {
 
   private int migrationsMax = Integer.MAX_VALUE;
 
-  /** Whether the benchmarks of users' commands run without the recommended tunes. */
-  private boolean keepsDefaults;
-
   private Bench(Path distribution, Path outputDirectory) {
     this.distribution = distribution;
     this.outputDirectory = outputDirectory;
   }
 
-  /** {@code Bench DISTRIBUTION OUTPUT-FOLDER [--quick] [--defaults] [--moves=N] [NAME...]}. */
+  /** {@code Bench DISTRIBUTION OUTPUT-FOLDER [--quick] [--moves=N] [NAME...]}. */
   public static void main(String[] arguments) {
     Bench bench =
         new Bench(Path.of(arguments[0]).toAbsolutePath(), Path.of(arguments[1]).toAbsolutePath());
     Map<String, Benchmark> benchmarks = bench.benchmarks();
     List<String> names = new ArrayList<>(Arrays.asList(arguments).subList(2, arguments.length));
     boolean quick = names.removeIf("--quick"::equals);
-    bench.keepsDefaults = names.removeIf("--defaults"::equals);
     for (String argument : List.copyOf(names)) {
       if (argument.matches("--moves=[1-9]\\d{0,5}")) {
         bench.migrationsMax = Integer.parseInt(argument.substring("--moves=".length()));
@@ -59,7 +55,7 @@ public final class Bench {
       if (!benchmarks.containsKey(name)) {
         System.err.println("bench: no benchmark is named " + name);
         System.err.println(
-            "hint: " + String.join(", ", benchmarks.keySet()) + ", --quick, --defaults, --moves=N");
+            "hint: " + String.join(", ", benchmarks.keySet()) + ", --quick, --moves=N");
         System.exit(2);
       }
     }
@@ -116,8 +112,7 @@ public final class Bench {
     benchmarks.put(
         "typed", (quick, report) -> CommandLatencyBench.run(startCluster(), quick, report));
     benchmarks.put("pipe", (quick, report) -> report.addAll(PipeBench.run(distribution, quick)));
-    benchmarks.put(
-        "files", (quick, report) -> FilesBench.run(distribution, quick, keepsDefaults, report));
+    benchmarks.put("files", (quick, report) -> FilesBench.run(distribution, quick, report));
     benchmarks.put("system", (quick, report) -> SystemBench.run(distribution, quick, report));
     benchmarks.put("handover", (quick, report) -> HandoverBench.run(distribution, quick, report));
     benchmarks.put(
@@ -129,6 +124,8 @@ public final class Bench {
         "live",
         (quick, report) ->
             LiveBench.run(startCluster(), distribution, quick, migrationsMax, report));
+    benchmarks.put(
+        "python", (quick, report) -> PythonBench.run(startCluster(), distribution, quick, report));
     benchmarks.put("recovery", (quick, report) -> RecoveryBench.run(distribution, quick, report));
     benchmarks.put("mon", MonBench::run);
     benchmarks.put("list", (quick, report) -> report.addAll(ListBench.run(startCluster(), quick)));
@@ -152,9 +149,6 @@ public final class Bench {
 
   private BenchCluster startCluster() throws IOException {
     cluster = new BenchCluster(distribution, 3);
-    if (!keepsDefaults) {
-      cluster.useRecommendedTunes();
-    }
     return cluster;
   }
 }

@@ -26,7 +26,7 @@ final class BenchCluster implements AutoCloseable {
   private final List<String> nodeNames;
   private final HttpClient client =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-  private boolean isLiveByDefault;
+  private final boolean isLiveByDefault;
   final Shell shell;
 
   /** The duration of the start command, which returns when all nodes are ready. */
@@ -35,7 +35,7 @@ final class BenchCluster implements AutoCloseable {
   /** The CPU time that each daemon used during startup. */
   final List<Double> startupCpuMillis;
 
-  /** Starts 1 to 4 nodes and waits until they are ready. */
+  /** Starts 1 to 4 nodes with the recommended tunes, and waits until they are ready. */
   BenchCluster(Path distribution, int nodeCount) throws IOException {
     this(distribution, nodeCount, Map.of());
   }
@@ -59,9 +59,6 @@ final class BenchCluster implements AutoCloseable {
     startupMillis = (System.nanoTime() - startNanos) / 1e6;
     startupCpuMillis =
         daemons().stream().map(daemon -> ProcessUsage.cpuMillis(List.of(daemon))).toList();
-  }
-
-  void useRecommendedTunes() {
     isLiveByDefault = testbed.setRecommendedTunes().contains("move=live");
     testbed.awaitSnapshots();
   }

@@ -33,6 +33,7 @@ final class ClusterFormationBench implements AutoCloseable {
 
   private ClusterFormationBench(Path distribution) {
     this.testbed = new Testbed(distribution, List.of(), Testbed.Option.ONE_MACHINE);
+    testbed.useSmallSnapshots();
     this.cleanUp = new CleanUp(this::killAndDelete);
   }
 
@@ -57,6 +58,7 @@ final class ClusterFormationBench implements AutoCloseable {
     long startNanos = System.nanoTime();
     start(names, report);
     results.add(since(startNanos, nodeCount + " daemons start and join"));
+    testbed.shell("n00").run("tune", "--node", testbed.url("n00"), "--recommended");
     runArrayOn(names);
 
     desktops.forEach(name -> daemons.remove(name).destroyForcibly().onExit().join());

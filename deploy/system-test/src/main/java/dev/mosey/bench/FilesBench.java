@@ -119,8 +119,7 @@ assert files and all(len(open(file, "rb").read()) == 8192 for file in files)'
     this.mebibytes = isQuick ? 16 : 256;
   }
 
-  static void run(Path distribution, boolean isQuick, boolean keepsDefaults, BenchReport report)
-      throws Exception {
+  static void run(Path distribution, boolean isQuick, BenchReport report) throws Exception {
     boolean isSupported =
         new UnixSystem().getUid() == 0
             && Stream.of(PYTHON, SshServer.PROGRAM, Path.of("/usr/bin/sshfs"))
@@ -131,7 +130,7 @@ assert files and all(len(open(file, "rb").read()) == 8192 for file in files)'
     }
     for (Duration delay : List.of(LAN, WIFI)) {
       try (FilesBench bench = new FilesBench(distribution, isQuick)) {
-        bench.start(delay, keepsDefaults);
+        bench.start(delay);
         bench.measure(
             Stream.concat(
                     TEST_CASES.stream(), delay.equals(LAN) ? LAN_CASES.stream() : Stream.empty())
@@ -142,8 +141,7 @@ assert files and all(len(open(file, "rb").read()) == 8192 for file in files)'
     }
   }
 
-  private void start(Duration delay, boolean keepsDefaults)
-      throws IOException, InterruptedException {
+  private void start(Duration delay) throws IOException, InterruptedException {
     int sshPort = TestPorts.allocate(1).getFirst();
     List<Integer> ports = new ArrayList<>(List.of(sshPort));
     MACHINES.forEach(name -> ports.addAll(List.of(testbed.port(name), testbed.httpPort(name))));
@@ -159,10 +157,8 @@ assert files and all(len(open(file, "rb").read()) == 8192 for file in files)'
     Path keys = machines.share(directory.resolve("ssh"));
     testbed.useSmallSnapshots();
     testbed.start();
-    if (!keepsDefaults) {
-      testbed.setRecommendedTunes();
-      testbed.awaitSnapshots();
-    }
+    testbed.setRecommendedTunes();
+    testbed.awaitSnapshots();
     runOnHome(
         """
         mkdir work; cd work; mkdir -p data/{1..%d}

@@ -30,7 +30,10 @@ final class HandoverBench {
     }
     try (Testbed testbed = new Testbed(distribution, Machine.named(List.of("alpha", "beta")))) {
       Path keys = testbed.machines().share(testbed.directory().resolve("ssh"));
+      testbed.useSmallSnapshots();
       testbed.start();
+      testbed.setRecommendedTunes();
+      testbed.awaitSnapshots();
       Shell laptop = testbed.shell("alpha");
       // Installed programs and libraries stand in for those of an environment.
       String software = isQuick ? "/usr/include" : SystemBench.SOFTWARE;

@@ -30,7 +30,10 @@ final class PipeBench {
     List<Machine> machines = Machine.named(List.of("alpha", "beta"));
     try (Testbed testbed = new Testbed(distribution, machines, Testbed.Option.OWN_NETWORKS)) {
       Path keys = testbed.machines().share(testbed.directory().resolve("ssh"));
+      testbed.useSmallSnapshots();
       testbed.start();
+      testbed.setRecommendedTunes();
+      testbed.awaitSnapshots();
       String host = testbed.host("beta");
       testbed.shell("beta").run("sh", "-ec", SshServer.prepare(keys, host, SSH_PORT));
       String ssh = "ssh %s %s cat".formatted(SshServer.clientOptions(keys, SSH_PORT), host);

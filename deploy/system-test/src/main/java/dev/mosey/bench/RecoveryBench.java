@@ -21,7 +21,6 @@ final class RecoveryBench {
     for (int round = 1; round <= rounds; round++) {
       report.step("killing a host, round", round, rounds);
       try (BenchCluster cluster = new BenchCluster(distribution, 3)) {
-        cluster.useRecommendedTunes();
         seconds.add(measure(cluster));
       }
     }

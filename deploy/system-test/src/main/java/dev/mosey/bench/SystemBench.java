@@ -63,6 +63,7 @@ final class SystemBench {
         // The machines share /var/lib, which rsync would not send.
         testbed.environment().put("MOSD_SYSTEM_PATHS", "/usr,/etc,/opt");
         testbed.start();
+        testbed.setRecommendedTunes();
         SystemBench bench = new SystemBench(testbed, directory, isQuick, report);
         bench.measureCopies(distribution);
         bench.measureStarts();
@@ -90,7 +91,7 @@ final class SystemBench {
       Shell peer = baseline.shell("peer");
       int port = TestPorts.allocate(1).getFirst();
       peer.run("sh", "-ec", SshServer.prepare(keys, "127.0.0.1", port) + "; sync");
-      time("mosrun -r beta true");
+      time("mosrun -r beta --system host true");
       String rsync =
           "{ rsync -az -e 'ssh %s' %s/{etc,opt,usr} 127.0.0.1:system && sync; }"
               .formatted(SshServer.clientOptions(keys, port), system);

@@ -38,7 +38,7 @@ class BenchIT {
       CommandResult result = mosey.run(Duration.ofMinutes(15), bench.toString(), "--quick").ok();
       assertThat(result.err().lines())
           .isNotEmpty()
-          .allMatch(line -> line.matches("bench: \\w+ \\(\\d+ of 23\\), \\d+ s: .+"));
+          .allMatch(line -> line.matches("bench: \\w+ \\(\\d+ of 24\\), \\d+ s: .+"));
       Path file = mosey.root().resolve("deploy/target/bench/bench.json");
       JsonNode report = Json.MAPPER.readTree(Files.readAllBytes(file));
       assertThat(Instant.parse(report.path("at").asText())).isAfterOrEqualTo(startTime);
@@ -57,7 +57,7 @@ class BenchIT {
       assertThat(targetsByBench)
           .containsOnlyKeys(
               ("spawn home size backlog crowd idle start typed pipe files throughput moves live"
-                      + " recovery mon list history slurm balance system handover spread large")
+                   + " recovery mon list history slurm balance system handover spread large python")
                   .split(" "))
           .containsEntry("home", new TreeSet<>(java.util.List.of("< 1", "> 10000")))
           .containsEntry("idle", new TreeSet<>(java.util.List.of("< 1", "< 220", "< 5000")))

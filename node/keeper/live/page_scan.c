@@ -23,6 +23,8 @@ bool page_scan(int pagemap, uint64_t from, uint64_t to, struct scan_filter filte
                       .returned = filter.returned};
   for (scan.start = from; scan.start < to; scan.start = scan.walk_end) {
     int count = ioctl(pagemap, SCAN_REQUEST, &scan);
+    /* Linux 6.18 reports where it last refilled its own buffer of 512 runs, even if it has returned later ones. */
+    if (count > 0 && scan.walk_end < batch[count - 1].to) scan.walk_end = batch[count - 1].to;
     if (count < 0 || scan.walk_end <= scan.start) return false;
     for (int i = 0; i < count; i++) *APPEND(*runs) = batch[i];
   }

@@ -23,7 +23,7 @@ struct scanned_runs {
   size_t count;
 };
 
-/* Appends the matching pages to the runs. Fails if the kernel lacks the request or a category. */
+/* Appends each matching page once to the runs. Fails if the kernel lacks the request or a category. */
 bool page_scan(int pagemap, uint64_t from, uint64_t to, struct scan_filter filter, struct scanned_runs *runs);
 
 #endif

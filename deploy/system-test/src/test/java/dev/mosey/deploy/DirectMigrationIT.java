@@ -152,6 +152,33 @@ class DirectMigrationIT {
     assertThat(run(RandomMappings.COMPARE)).isEqualTo(RandomMappings.NO_DIFFERENCES);
   }
 
+  /** The kernel lists 512 runs of pages at a time. */
+  @Test
+  void keepsMemoryWithHundredsOfHoles() {
+    Prerequisites.assumeInstalled("python3");
+    awaitBeta();
+    String script =
+        """
+        cat >holes.py <<'END'
+        import mmap, os, time
+        run, count = b"x" * 40 * 4096, 700
+        stride = len(run) + 4096
+        memory = mmap.mmap(-1, count * stride, flags=mmap.MAP_PRIVATE)
+        memory.madvise(mmap.MADV_NOHUGEPAGE)
+        for start in range(0, len(memory), stride):
+            memory[start:start + len(run)] = run
+        open("started", "w").close()
+        while not os.path.exists("finish"):
+            time.sleep(0.1)
+        print(memory[:].count(run + bytes(4096)), "runs")
+        END
+        start -A 1h -- python3 holes.py
+        migrate last beta
+        finish
+        """;
+    assertThat(run(script)).contains(NO_CHECKPOINT).endsWith("700 runs\n");
+  }
+
   @Test
   void showsProgressAndKeepsTheStreamsOfMosrun() {
     awaitBeta();

@@ -189,7 +189,7 @@ class DiskTroubleIT {
     freeSpace();
 
     shell(
-        "cd disk/mosey/alpha; until grep lstay mode && grep residency tunes && grep 1.75 speed; do"
-            + " sleep 0.2; done");
+        "cd disk/mosey/alpha; until grep lstay mode && grep residency cluster-record && grep 1.75"
+            + " speed; do sleep 0.2; done");
   }
 }

@@ -194,14 +194,14 @@ class HandoverMissesIT {
         onLaptop(
                 "mosq submit --move transparent -- bash -ec 'PATH=$(echo $PATH | tr : \"\\n"
                     + "\" | grep ^/home/ | tr \"\\n"
-                    + "\" :)/usr/bin; mosq --version; until [ -e /tmp/go-$MOSEY_JOB ]; do sleep"
+                    + "\" :)/usr/bin; mosq --version; until [ -e go ]; do sleep"
                     + " 0.1; done; mosq submit --wait touch step'")
             .ok()
             .line();
     mosey.await("the start", () -> onLaptop("mosq logs " + id).out(), text -> !text.isEmpty());
     String target = mosey.host(id).equals("beta") ? "gamma" : "beta";
     onLaptop("migrate " + id + " " + target).ok();
-    mosey.runOn(target, "touch /tmp/go-" + id).ok();
+    onLaptop("mosq exec " + id + " touch go").ok();
     onLaptop("mosq wait " + id + "; test -e step").ok();
   }
 

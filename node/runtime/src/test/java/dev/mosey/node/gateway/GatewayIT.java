@@ -367,6 +367,7 @@ final class GatewayIT {
             "post jobs/{id}/priority",
             "post jobs/{id}/retry",
             "post jobs/{id}/signal",
+            "post jobs/{id}/slots",
             "post jobs/{id}/update",
             "post key/rotate",
             "post links",

@@ -38,8 +38,7 @@ class SlurmVariablesTest {
                 "MOSEY_GPU",
                 "1,3"));
     Path root = Path.of("/");
-    SlurmVariables.addTo(
-        environment,
+    WorkloadRequest request =
         new WorkloadRequest(
             ProcessId.parse("alpha.7"),
             1,
@@ -51,8 +50,9 @@ class SlurmVariablesTest {
             Map.of("gpu", List.of("1", "3")),
             root,
             /* files= */ null,
-            /* snapshot= */ null),
-        "beta");
+            /* snapshot= */ null);
+    SlurmVariables.addTo(environment, request, "beta");
+    SlurmVariables.addTaskVariables(environment, request);
     assertThat(environment)
         .containsEntry("SLURM_JOB_ID", "12345678")
         .containsEntry("SLURM_JOB_NAME", "renamed")

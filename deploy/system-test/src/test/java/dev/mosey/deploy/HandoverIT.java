@@ -293,9 +293,10 @@ class HandoverIT {
         echo old >input; mosctl block beta >&2
         mosq submit --home beta --move transparent -A 1h --lease 4s --lock -- sh -ec '
           echo start >>log
-          echo ready; until [ -e /tmp/change-$MOSEY_JOB ]; do sleep 0.1; done
+          has_resumed() { [ $(hostname) = pc-beta ]; }
+          echo ready; until [ -e /tmp/change-$MOSEY_JOB ] || has_resumed; do sleep 0.1; done
           cat input >>log; mv input used; echo changed
-          until [ -e /tmp/end-$MOSEY_JOB ]; do sleep 0.1; done'
+          until has_resumed; do sleep 0.1; done'
         """;
     String id;
     try {
@@ -311,7 +312,6 @@ class HandoverIT {
     assertThat(onLaptop("mosq results " + id + " >&2; cat used").ok().line()).isEqualTo("old");
     mosey.powerOff("gamma");
     try {
-      mosey.runOn("beta", "touch /tmp/change-%s /tmp/end-%1$s".formatted(id)).ok();
       onLaptop("mosq wait " + id).ok();
     } finally {
       mosey.powerOn("gamma");

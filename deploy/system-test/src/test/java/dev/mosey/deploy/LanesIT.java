@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Runs arrays of short tasks, most of which share lanes, and expects what each task would have
  * alone. Tasks of one lane have the same {@code $lane}.
  */
-@ResourceLock(TestMachines.SHARED_MACHINES_LOCK)
+@Isolated("under load, no task is short enough for a lane")
 class LanesIT {
   /** A live task's parent is its guard. */
   private static final String PRELUDE =
@@ -208,12 +208,15 @@ class LanesIT {
     assertLanesWereShared();
   }
 
-  /** The task kills its lane while its output is unread, and after its batch's first tasks. */
+  /**
+   * The task kills its lane while its output is unread, and after its batch's first tasks. A task
+   * that was promoted just before fails instead, and is retried.
+   */
   @Test
   void finishedTasksDoNotRunAgainAfterTheirLaneHasDied() throws IOException {
     String id =
         submit(
-            "--wait --move never -a 1-400",
+            "--wait --move never --retries 1 -a 1-400",
             """
             echo $n >>runs.$n; read -r parent </proc/$PPID/comm
             if [ $((n % 23)) = 0 -a $parent = mosd-lane -a ! -e killed.$n ]; then

@@ -324,7 +324,7 @@ public final class Mosq {
         .details(
             "A name or 'all' includes jobs that have already finished, back to the last 30-minute"
                 + " pause in which none of them was queued or running. It leaves out a job that was"
-                + " cancelled before the last submission, or whose command you resubmitted more"
+                + " cancelled before the last submission, or that you resubmitted unchanged more"
                 + " than 5 seconds after it finished. --since replaces these rules.")
         .options(WaitCommand.TIMEOUT, WaitCommand.SINCE)
         .exits(WAIT_EXIT_STATUSES)

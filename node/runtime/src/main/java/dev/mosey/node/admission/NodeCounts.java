@@ -232,6 +232,6 @@ final class NodeCounts {
       return "an immediate start";
     }
 
-    return asksToMove || spec.checkpointMillis() > 0 ? "--move or --checkpoint" : null;
+    return asksToMove || spec.checkpointMillis() > 0 ? "--move, MOSEY_MOVE or -A" : null;
   }
 }

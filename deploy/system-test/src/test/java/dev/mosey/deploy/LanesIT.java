@@ -287,6 +287,20 @@ class LanesIT {
     assertThat(run("mosq logs " + id).out()).isEqualTo(lines(60, n -> "x" + n));
   }
 
+  /** Tasks that wait behind a slow one return to their home, and get a new attempt number. */
+  @Test
+  void tasksCountOnlyTheAttemptsThatHaveRun() throws IOException {
+    writeJob(
+        """
+        echo $MOSEY_INCARNATION ${SLURM_RESTART_COUNT-none} >>runs
+        [ $((n % 100)) -lt 50 -o $((n % 100)) -gt 58 ] || sleep 2
+        """);
+    String sbatch = "$(dirname $(command -v mosq))/../share/slurm/bin/sbatch";
+    run(sbatch + " --wait -w beta -a 1-300 -o /dev/null job").ok();
+
+    assertThat(run("cat runs").out()).isEqualTo("1 none\n".repeat(300));
+  }
+
   @Test
   void missingProgramFailsOnlyItsOwnTask() throws IOException {
     writeJob("");

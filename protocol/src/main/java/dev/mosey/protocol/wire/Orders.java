@@ -95,6 +95,7 @@ public record Orders(
      *     home's own host, which needs no lease
      * @param entry the task's line from {@code --each-line}, or null
      * @param now true if a user forced the start despite a lack of capacity
+     * @param skipped how many earlier attempts never started; 0 from older homes
      */
     record Start(
         ProcessId id,
@@ -103,10 +104,23 @@ public record Orders(
         int move,
         long leaseMillis,
         String entry,
-        boolean now)
+        boolean now,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) int skipped)
         implements Order {
       /** As {@code leaseMillis}, makes the host reserve capacity and wait for a renewal. */
       public static final long NO_LEASE = -1;
+
+      /** Creates a start of a task whose earlier attempts may all have started. */
+      public Start(
+          ProcessId id,
+          int incarnation,
+          Image image,
+          int move,
+          long leaseMillis,
+          String entry,
+          boolean now) {
+        this(id, incarnation, image, move, leaseMillis, entry, now, /* skipped= */ 0);
+      }
 
       /** Creates a start that waits for free capacity. */
       public Start(

@@ -474,7 +474,8 @@ final class OrdersWriter {
             ? leaseMillis
             : links.leaseMillis(books, task),
         /* entry= */ null,
-        books.job(task.job()).runsNow());
+        books.job(task.job()).runsNow(),
+        taskState.skipped());
   }
 
   private long startLeaseMillis(TaskKey task, HostLink link) {

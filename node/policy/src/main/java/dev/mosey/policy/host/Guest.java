@@ -64,6 +64,7 @@ import java.util.Map;
  * @param lastSignal the request ID of the last signal that the workload has received, or null
  * @param restoreFailure why a migration's target could not restore the task, or null
  * @param writeRate the measurement for a task that migrates directly, or null
+ * @param skipped how many earlier attempts never started
  */
 @RecordBuilder
 @RecordBuilder.Options(addStaticBuilder = false, enableWither = false)
@@ -102,7 +103,8 @@ public record Guest(
     @JsonIgnore CpuUsage cpuUsage,
     @JsonInclude(JsonInclude.Include.NON_NULL) String lastSignal,
     @JsonInclude(JsonInclude.Include.NON_NULL) String restoreFailure,
-    @JsonIgnore WriteRate writeRate) {
+    @JsonIgnore WriteRate writeRate,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) int skipped) {
   /** Supplies defaults for absent values. */
   public Guest {
     devices = devices == null ? Map.of() : devices;

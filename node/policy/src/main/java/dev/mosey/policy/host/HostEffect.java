@@ -42,8 +42,26 @@ public sealed interface HostEffect {
       Image image,
       String entry,
       long deadlineBootMillis,
-      Map<String, List<String>> devices)
+      Map<String, List<String>> devices,
+      int skipped)
       implements HostEffect {
+    /** Creates a start whose earlier attempts may all have started. */
+    public StartWorkload(
+        ProcessId id,
+        int incarnation,
+        JobSpec spec,
+        Image image,
+        String entry,
+        long deadlineBootMillis,
+        Map<String, List<String>> devices) {
+      this(id, incarnation, spec, image, entry, deadlineBootMillis, devices, /* skipped= */ 0);
+    }
+
+    /** Returns how many earlier attempts may have started. */
+    public int earlierRuns() {
+      return Math.max(0, incarnation - 1 - skipped);
+    }
+
     /** Returns the start effect for a guest. */
     public static StartWorkload of(Guest guest) {
       return new StartWorkload(
@@ -53,7 +71,8 @@ public sealed interface HostEffect {
           guest.startImage(),
           guest.entry(),
           guest.lease().deadlineMillis(),
-          guest.devices());
+          guest.devices(),
+          guest.skipped());
     }
   }
 

@@ -204,6 +204,7 @@ final class OrdersHandler {
                 table.capacity.devices().keySet(),
                 start.image() != null))
         .entry(start.entry())
+        .skipped(start.skipped())
         .lease(lease)
         .lastMove(start.move())
         .forced(ignoresLoad(start, spec))

@@ -376,7 +376,8 @@ final class EffectRunner {
         start.move(),
         start.leaseMillis(),
         line,
-        start.now());
+        start.now(),
+        start.skipped());
   }
 
   private static Orders withOrders(Orders original, List<Order> orders, Map<Long, JobSpec> specs) {

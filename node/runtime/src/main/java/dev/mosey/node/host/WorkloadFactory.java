@@ -254,6 +254,7 @@ public final class WorkloadFactory {
           new WorkloadRequest(
               start.id(),
               start.incarnation(),
+              start.earlierRuns(),
               start.spec(),
               start.image(),
               start.entry(),

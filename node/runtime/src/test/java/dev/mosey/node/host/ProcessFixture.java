@@ -225,7 +225,8 @@ public final class ProcessFixture implements AutoCloseable {
             CpuUsage.NONE,
             /* lastSignal= */ null,
             /* restoreFailure= */ null,
-            /* writeRate= */ null);
+            /* writeRate= */ null,
+            /* skipped= */ 0);
     HostHandoverState.GuestState guestState =
         new HostHandoverState.GuestState(guest, workloadState, OutputEnds.NONE, List.of(), null);
     process =

@@ -101,7 +101,8 @@ final class ModelLane {
               task.image(),
               task.entry(),
               lease.deadlineBootMillis(),
-              task.devices()));
+              task.devices(),
+              task.skipped()));
     }
     return index >= 0;
   }

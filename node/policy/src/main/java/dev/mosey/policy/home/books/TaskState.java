@@ -61,6 +61,7 @@ import java.util.stream.Stream;
  * @param cause the code for {@code why}
  * @param witnesses the latest attempt's witnesses, or null if its host may not extend the lease
  * @param group the nodes of a placed multi-node task, or null
+ * @param skipped how many attempts their hosts have refused or returned without starting them
  */
 @RecordBuilder
 @RecordBuilder.Options(addStaticBuilder = false, enableWither = false)
@@ -94,7 +95,8 @@ public record TaskState(
     List<Attempt> attempts,
     Cause cause,
     Witnesses witnesses,
-    @JsonInclude(JsonInclude.Include.NON_NULL) NodeGroup group) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) NodeGroup group,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) int skipped) {
   /** The number of migrations retained per task. Older ones are only in the move ledger. */
   public static final int MOVE_HISTORY_MAX = 32;
 
@@ -356,6 +358,7 @@ public record TaskState(
       revertToPreviousCheckpoint(builder);
     }
     builder.failures(failures + (e.countsAsFailure() ? 1 : 0));
+    builder.skipped(skipped + (phase == Phase.PLACED && !hasRun ? 1 : 0));
     builder.restarts(restarts + (hasRun && e.frozen() == null ? 1 : 0));
     if (hasRun && host != null) {
       Attempt attempt =

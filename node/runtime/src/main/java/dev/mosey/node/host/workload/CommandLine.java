@@ -122,7 +122,7 @@ public final class CommandLine {
   public static Map<String, String> taskVariables(WorkloadRequest request) {
     Map<String, String> variables = new HashMap<>();
     variables.put("MOSEY_ID", request.id().toString());
-    variables.put("MOSEY_INCARNATION", Integer.toString(request.incarnation()));
+    variables.put("MOSEY_INCARNATION", Integer.toString(request.earlierRuns() + 1));
     if (request.id().isElement()) {
       variables.put("MOSEY_TASK", Integer.toString(request.id().task()));
     }

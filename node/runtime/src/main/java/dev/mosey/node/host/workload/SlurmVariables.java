@@ -25,8 +25,8 @@ final class SlurmVariables {
       environment.put("SLURM_ARRAY_JOB_ID", Long.toString(TaskNumber.ofJob(id, request.spec())));
       environment.put("SLURM_ARRAY_TASK_ID", Integer.toString(id.task()));
     }
-    if (request.incarnation() > 1) {
-      environment.put("SLURM_RESTART_COUNT", Integer.toString(request.incarnation() - 1));
+    if (request.earlierRuns() > 0) {
+      environment.put("SLURM_RESTART_COUNT", Integer.toString(request.earlierRuns()));
     }
   }
 

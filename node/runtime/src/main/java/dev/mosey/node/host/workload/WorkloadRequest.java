@@ -15,6 +15,7 @@ import java.util.Map;
  *
  * @param id the task
  * @param incarnation the attempt number
+ * @param earlierRuns how many earlier attempts may have started
  * @param spec the job specification
  * @param image the image to resume from, or null to start from the beginning
  * @param entry the line of {@code --each-line}, or null
@@ -28,6 +29,7 @@ import java.util.Map;
 public record WorkloadRequest(
     ProcessId id,
     int incarnation,
+    int earlierRuns,
     JobSpec spec,
     Image image,
     String entry,
@@ -43,6 +45,7 @@ public record WorkloadRequest(
     return new WorkloadRequest(
         task.id(),
         task.incarnation(),
+        task.earlierRuns(),
         task.spec(),
         image,
         task.entry(),

@@ -92,7 +92,8 @@ class HandoverCompatibilityTest {
         CpuUsage.NONE,
         /* lastSignal= */ null,
         /* restoreFailure= */ null,
-        /* writeRate= */ null);
+        /* writeRate= */ null,
+        /* skipped= */ 0);
   }
 
   private static byte[] readGolden(String name, byte[] currentBytes) throws IOException {

@@ -42,6 +42,7 @@ class SlurmVariablesTest {
         new WorkloadRequest(
             ProcessId.parse("alpha.7"),
             1,
+            /* earlierRuns= */ 0,
             spec,
             /* image= */ null,
             /* entry= */ null,

@@ -39,7 +39,7 @@
     <!-- Whether to skip the format check, Checkstyle and the link check. -->
     <tidy.skip>true</tidy.skip>
     <!-- With -Pchecks, a compiler warning fails the build. These Error Prone checks are disabled because they flag intentional code. -->
-    <errorprone.off>-XepDisableWarningsInGeneratedCode -Xep:OperatorPrecedence:OFF -Xep:ArrayRecordComponent:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:EffectivelyPrivate:OFF -Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF -Xep:EmptyBlockTag:OFF -Xep:StringSplitter:OFF -Xep:JavaTimeDefaultTimeZone:OFF -Xep:AssignmentExpression:OFF -Xep:LabelledBreakTarget:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:UnnecessaryParentheses:OFF -Xep:ImmutableEnumChecker:OFF -Xep:InlineMeSuggester:OFF -Xep:ThreadPriorityCheck:OFF -Xep:AnnotateFormatMethod:OFF</errorprone.off>
+    <errorprone.off>-XepDisableWarningsInGeneratedCode -Xep:OperatorPrecedence:OFF -Xep:ArrayRecordComponent:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:EffectivelyPrivate:OFF -Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF -Xep:EmptyBlockTag:OFF -Xep:StringSplitter:OFF -Xep:JavaTimeDefaultTimeZone:OFF -Xep:AssignmentExpression:OFF -Xep:LabelledBreakTarget:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:UnnecessaryParentheses:OFF -Xep:ImmutableEnumChecker:OFF -Xep:InlineMeSuggester:OFF -Xep:ThreadPriorityCheck:OFF -Xep:AnnotateFormatMethod:OFF -Xep:MixedMutabilityReturnType:OFF -Xep:ReferenceEquality:OFF -Xep:ListRemoveAmbiguous:OFF -Xep:IfChainToSwitch:OFF</errorprone.off>
     <!-- NullAway checks only the packages that are annotated with @NullMarked. -->
     <nullaway.options>-XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:RequireExplicitNullMarking:OFF</nullaway.options>
     <!-- Most tests finish too soon to benefit from the C2 compiler. -->
@@ -79,35 +79,36 @@
     <scala.binary>2.13</scala.binary>
     <pekko.version>1.7.0</pekko.version>
     <pekko-http.version>1.3.0</pekko-http.version>
-    <pekko-management.version>1.1.1</pekko-management.version>
-    <config.version>1.4.9</config.version>
-    <jackson.version>2.21.6</jackson.version>
-    <lz4.version>1.11.2</lz4.version>
+    <pekko-management.version>1.2.1</pekko-management.version>
+    <config.version>1.4.10</config.version>
+    <!-- Jackson 3 has other packages. Pekko's serializer and the released types of protocol use those of version 2. -->
+    <jackson.version>2.23.1</jackson.version>
+    <lz4.version>1.17.1</lz4.version>
     <iced.version>1.21.0</iced.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
-    <postgresql.version>42.7.13</postgresql.version>
-    <hikari.version>5.1.0</hikari.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
+    <postgresql.version>42.7.15</postgresql.version>
+    <hikari.version>7.1.0</hikari.version>
     <accp.version>2.5.0</accp.version>
     <accp.platform>linux-x86_64</accp.platform>
-    <preact.version>10.26.4</preact.version>
+    <preact.version>10.28.0</preact.version>
     <uplot.version>1.6.30</uplot.version>
-    <logback.version>1.5.18</logback.version>
-    <slf4j.version>2.0.17</slf4j.version>
-    <jline.version>3.30.0</jline.version>
-    <junit.version>5.13.4</junit.version>
-    <assertj.version>3.27.6</assertj.version>
-    <json-schema-validator.version>1.5.9</json-schema-validator.version>
+    <logback.version>1.6.10</logback.version>
+    <slf4j.version>2.0.20</slf4j.version>
+    <jline.version>4.7.1</jline.version>
+    <junit.version>6.1.3</junit.version>
+    <assertj.version>3.27.7</assertj.version>
+    <json-schema-validator.version>3.0.9</json-schema-validator.version>
+    <!-- Later versions restrict who may use them, and print a notice into the test output. -->
     <jqwik.version>1.9.3</jqwik.version>
-    <selenium.version>4.27.0</selenium.version>
+    <selenium.version>4.55.0</selenium.version>
     <picocli.version>4.7.7</picocli.version>
-    <archunit.version>1.4.1</archunit.version>
-    <!-- Checkstyle runs in Maven's JVM. Version 13 does not support Java 17. -->
-    <checkstyle.version>12.3.1</checkstyle.version>
-    <errorprone.version>2.45.0</errorprone.version>
+    <archunit.version>1.5.1</archunit.version>
+    <checkstyle.version>14.6.0</checkstyle.version>
+    <errorprone.version>2.54.0</errorprone.version>
     <nullaway.version>0.14.4</nullaway.version>
     <record-builder.version>52</record-builder.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <google-java-format.version>1.33.0</google-java-format.version>
+    <google-java-format.version>2.0.0</google-java-format.version>
   </properties>
 
   <dependencyManagement>
@@ -187,12 +188,11 @@
   <build>
     <pluginManagement>
       <plugins>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-toolchains-plugin</artifactId><version>3.2.0</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId><version>3.14.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version></plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>3.7.0</version>
           <configuration>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
@@ -210,7 +210,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>3.7.0</version>
           <configuration>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
@@ -233,33 +233,22 @@
             </properties>
           </configuration>
         </plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version>
           <configuration><archive><manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest></archive></configuration>
         </plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-enforcer-plugin</artifactId><version>3.6.1</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-assembly-plugin</artifactId><version>3.7.1</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-antrun-plugin</artifactId><version>3.1.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-enforcer-plugin</artifactId><version>3.8.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-assembly-plugin</artifactId><version>3.8.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-antrun-plugin</artifactId><version>3.2.0</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-checkstyle-plugin</artifactId><version>3.6.0</version></plugin>
-        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.5.1</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.8.1</version></plugin>
       </plugins>
     </pluginManagement>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals><goal>select-jdk-toolchain</goal></goals>
-            <!-- Uses the toolchain even if Maven runs on the same JDK, because the java on PATH may be a different one. -->
-            <configuration><version>[25,26)</version><useJdk>Never</useJdk></configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
@@ -269,7 +258,10 @@
             <goals><goal>enforce</goal></goals>
             <inherited>false</inherited>
             <configuration>
-              <rules><requireMavenVersion><version>[3.8,)</version></requireMavenVersion></rules>
+              <rules>
+                <requireMavenVersion><version>[3.10,)</version></requireMavenVersion>
+                <requireJavaVersion><version>[25,26)</version><message>Mosey needs JDK 25. Point JAVA_HOME to one.</message></requireJavaVersion>
+              </rules>
             </configuration>
           </execution>
           <execution>
@@ -315,7 +307,6 @@
                 </artifactItem>
               </artifactItems>
               <outputDirectory>${project.build.directory}/tidy</outputDirectory>
-              <silent>true</silent>
             </configuration>
           </execution>
           <execution>
@@ -332,7 +323,6 @@
               </artifactItems>
               <outputDirectory>${project.build.directory}/generators</outputDirectory>
               <stripVersion>true</stripVersion>
-              <silent>true</silent>
             </configuration>
           </execution>
         </executions>
@@ -375,7 +365,7 @@
             <phase>validate</phase>
             <goals><goal>exec</goal></goals>
             <configuration>
-              <executable>java</executable>
+              <executable>${java.home}/bin/java</executable>
               <skip>${tidy.skip}</skip>
               <commandlineArgs>-XX:TieredStopAtLevel=1 .ci/LinkChecker.java</commandlineArgs>
             </configuration>

@@ -12,7 +12,7 @@ from pathlib import Path
 
 CI = Path(__file__).resolve().parent
 CACHE = CI.parent / "target" / "ci"
-ESLINT_PACKAGES = ["eslint@9.39.1", "@eslint/js@9.39.1", "globals@16.3.0"]
+ESLINT_PACKAGES = ["eslint@10.17.0", "@eslint/js@10.0.1", "globals@17.16.0"]
 
 LANGUAGE_BY_SUFFIX = {
     ".sh": "shell",

@@ -31,7 +31,7 @@
         <!-- Only .ci/compare-with-release runs this, after building the released jar. -->
         <groupId>com.github.siom79.japicmp</groupId>
         <artifactId>japicmp-maven-plugin</artifactId>
-        <version>0.27.0</version>
+        <version>1.1.0</version>
         <configuration>
           <oldVersion><file><path>${release.jar}</path></file></oldVersion>
           <newVersion><file><path>${project.build.directory}/${project.build.finalName}.jar</path></file></newVersion>

@@ -62,7 +62,7 @@
             <phase>generate-sources</phase>
             <goals><goal>exec</goal></goals>
             <configuration>
-              <executable>java</executable>
+              <executable>${java.home}/bin/java</executable>
               <sourceRoot>${project.build.directory}/generated-sources/keys</sourceRoot>
               <arguments>
                 <argument>-XX:TieredStopAtLevel=1</argument>

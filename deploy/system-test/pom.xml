@@ -20,7 +20,7 @@
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <!-- Needed by the earlier release that UpgradeIT builds. -->
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><version>2.5</version><scope>test</scope></dependency>
+    <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><version>2.7</version><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -36,7 +36,7 @@
             <phase>post-integration-test</phase>
             <goals><goal>exec</goal></goals>
             <configuration>
-              <executable>java</executable>
+              <executable>${java.home}/bin/java</executable>
               <skip>${skipTests}</skip>
               <workingDirectory>${mosey.root}</workingDirectory>
               <commandlineArgs>-XX:TieredStopAtLevel=1 .ci/SkippedTests.java ${maven.build.timestamp}</commandlineArgs>

@@ -1,14 +1,17 @@
 package dev.mosey.deploy;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.networknt.schema.JsonSchema;
-import com.networknt.schema.JsonSchemaFactory;
+import com.networknt.schema.InputFormat;
+import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaLocation;
-import com.networknt.schema.SchemaValidatorsConfig;
-import com.networknt.schema.SpecVersion;
-import com.networknt.schema.ValidationMessage;
+import com.networknt.schema.SchemaRegistry;
+import com.networknt.schema.SchemaRegistryConfig;
+import com.networknt.schema.SpecificationVersion;
 import dev.mosey.protocol.json.Json;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -20,9 +23,14 @@ import java.util.TreeMap;
  */
 final class Schemas {
   private final Path directory;
-  private final JsonSchemaFactory factory =
-      JsonSchemaFactory.getInstance(SpecVersion.VersionFlag.V202012);
-  private final Map<String, JsonSchema> cache = new TreeMap<>();
+  private final SchemaRegistry registry =
+      SchemaRegistry.withDefaultDialect(
+          SpecificationVersion.DRAFT_2020_12,
+          builder ->
+              builder
+                  .schemas(Schemas::read)
+                  .schemaRegistryConfig(
+                      SchemaRegistryConfig.builder().formatAssertionsEnabled(true).build()));
 
   Schemas(Path directory) {
     this.directory = directory;
@@ -36,10 +44,9 @@ final class Schemas {
     readJson("index.json")
         .path("commands")
         .properties()
-        .forEach(
-            entry ->
-                commands.put(
-                    entry.getKey(), entry.getValue().valueStream().map(JsonNode::asText).toList()));
+        .forEach(entry ->
+            commands.put(
+                entry.getKey(), entry.getValue().valueStream().map(JsonNode::asText).toList()));
     return commands;
   }
 
@@ -53,22 +60,27 @@ final class Schemas {
    * valid.
    */
   List<String> validate(String file, JsonNode value) {
-    return schema(file).validate(value).stream().map(ValidationMessage::getMessage).toList();
+    return validate(
+        registry.getSchema(SchemaLocation.of(directory.resolve(file).toUri().toString())), value);
   }
 
   /** Returns the value's violations of a self-contained schema. */
   List<String> validate(JsonNode schema, JsonNode value) {
-    return factory.getSchema(schema).validate(value).stream()
-        .map(ValidationMessage::getMessage)
+    return validate(registry.getSchema(schema.toString()), value);
+  }
+
+  /** The validator has its own version of Jackson, so values are passed as text. */
+  private static List<String> validate(Schema schema, JsonNode value) {
+    return schema.validate(value.toString(), InputFormat.JSON).stream()
+        .map(Object::toString)
         .toList();
   }
 
-  private JsonSchema schema(String file) {
-    return cache.computeIfAbsent(
-        file,
-        key ->
-            factory.getSchema(
-                SchemaLocation.of(directory.resolve(file).toUri().toString()),
-                SchemaValidatorsConfig.builder().formatAssertionsEnabled(true).build()));
+  private static String read(String uri) {
+    try {
+      return uri.startsWith("file:") ? Files.readString(Path.of(URI.create(uri))) : null;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }

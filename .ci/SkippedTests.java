@@ -76,10 +76,8 @@ final class SkippedTests {
   private void print() {
     int skippedCount = classesByReason.values().stream().mapToInt(List::size).sum();
     System.out.printf("Skipped %d of %d tests.%n", skippedCount, testCount);
-    classesByReason.forEach(
-        (reason, classes) ->
-            System.out.printf(
-                "%5d  %s (%s)%n",
-                classes.size(), reason, String.join(", ", new TreeSet<>(classes))));
+    classesByReason.forEach((reason, classes) ->
+        System.out.printf(
+            "%5d  %s (%s)%n", classes.size(), reason, String.join(", ", new TreeSet<>(classes))));
   }
 }

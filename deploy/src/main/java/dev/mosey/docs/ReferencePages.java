@@ -47,9 +47,8 @@ final class ReferencePages {
     return "\n## %s\n\n| command | purpose |\n|---|---|\n".formatted(title)
         + tools.stream()
             .sorted(Comparator.comparing(Command::name))
-            .map(
-                tool ->
-                    "| [`%1$s`](%1$s.md) | %2$s |\n".formatted(tool.name(), escape(tool.summary())))
+            .map(tool ->
+                "| [`%1$s`](%1$s.md) | %2$s |\n".formatted(tool.name(), escape(tool.summary())))
             .collect(Collectors.joining());
   }
 

@@ -261,15 +261,14 @@ class DocsTest {
           .isZero();
       options(tool)
           .flatMap(option -> option.names().stream())
-          .forEach(
-              name -> {
-                assertThat(zsh).containsPattern("'\\*?" + name + "[=+]?-?\\[");
-                assertThat(fish)
-                    .contains(
-                        name.startsWith("--")
-                            ? "-l " + name.substring(2)
-                            : (name.length() > 2 ? "-o " : "-s ") + name.substring(1));
-              });
+          .forEach(name -> {
+            assertThat(zsh).containsPattern("'\\*?" + name + "[=+]?-?\\[");
+            assertThat(fish)
+                .contains(
+                    name.startsWith("--")
+                        ? "-l " + name.substring(2)
+                        : (name.length() > 2 ? "-o " : "-s ") + name.substring(1));
+          });
     }
   }
 

@@ -35,14 +35,13 @@ class UsageErrorTest {
 
   static Stream<Arguments> commands() {
     return Tools.names().stream()
-        .flatMap(
-            name -> {
-              Command<CommandContext> tool = Tools.find(name);
-              return Stream.concat(
-                  Stream.of(Arguments.of(name, tool)),
-                  tool.verbs().stream()
-                      .map(subcommand -> Arguments.of(name + " " + subcommand.name(), subcommand)));
-            });
+        .flatMap(name -> {
+          Command<CommandContext> tool = Tools.find(name);
+          return Stream.concat(
+              Stream.of(Arguments.of(name, tool)),
+              tool.verbs().stream()
+                  .map(subcommand -> Arguments.of(name + " " + subcommand.name(), subcommand)));
+        });
   }
 
   private CliResult runWithoutRequests(String line) {

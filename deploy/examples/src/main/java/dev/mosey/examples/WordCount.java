@@ -95,10 +95,9 @@ public final class WordCount implements Program<WordCount.State> {
   private static List<String> listEntries(Path directory) throws IOException {
     try (Stream<Path> entries = Files.list(directory)) {
       return entries
-          .filter(
-              entry ->
-                  Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)
-                      || Files.isRegularFile(entry, LinkOption.NOFOLLOW_LINKS))
+          .filter(entry ->
+              Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)
+                  || Files.isRegularFile(entry, LinkOption.NOFOLLOW_LINKS))
           .map(Path::toString)
           .sorted(Collections.reverseOrder())
           .toList();

@@ -115,15 +115,13 @@ final class BalanceLab implements AutoCloseable {
   List<Long> taskCounts() {
     JsonNode tasks = home.runJson("mosps").path("items");
     return testbed.names().stream()
-        .map(
-            name ->
-                tasks
-                    .valueStream()
-                    .filter(
-                        task ->
-                            task.path("host").asText().equals(name)
-                                && task.path("state").asText().equals("running"))
-                    .count())
+        .map(name ->
+            tasks
+                .valueStream()
+                .filter(task ->
+                    task.path("host").asText().equals(name)
+                        && task.path("state").asText().equals("running"))
+                .count())
         .toList();
   }
 

@@ -51,14 +51,12 @@ final class CommandLatencyBench {
           }
         }
       }
-      latencies.forEach(
-          (label, samples) -> {
-            String target = commands.get(label).target;
-            int count = samples.count();
-            report.add(
-                new BenchResult(NAME, label + ", p50", samples.median(), "ms", target, count));
-            report.add(new BenchResult(NAME, label + ", p95", samples.quantile(0.95), "ms", count));
-          });
+      latencies.forEach((label, samples) -> {
+        String target = commands.get(label).target;
+        int count = samples.count();
+        report.add(new BenchResult(NAME, label + ", p50", samples.median(), "ms", target, count));
+        report.add(new BenchResult(NAME, label + ", p95", samples.quantile(0.95), "ms", count));
+      });
     } finally {
       slurm.ifPresent(SlurmCluster::close);
     }
@@ -78,13 +76,12 @@ final class CommandLatencyBench {
         rates.computeIfAbsent(command, _ -> new Measurements()).add(count * 1e3 / millis);
       }
     }
-    rates.forEach(
-        (command, samples) -> {
-          boolean isMosey = command.startsWith("mosq");
-          String label = (isMosey ? "" : "baseline: ") + command + ", in a shell's loop";
-          String target = isMosey ? "> 100" : null;
-          report.add(new BenchResult(NAME, label, samples.median(), "/s", target, samples.count()));
-        });
+    rates.forEach((command, samples) -> {
+      boolean isMosey = command.startsWith("mosq");
+      String label = (isMosey ? "" : "baseline: ") + command + ", in a shell's loop";
+      String target = isMosey ? "> 100" : null;
+      report.add(new BenchResult(NAME, label, samples.median(), "/s", target, samples.count()));
+    });
   }
 
   private static Map<String, TimedCommand> buildCommands(
@@ -154,12 +151,10 @@ final class CommandLatencyBench {
         rates.computeIfAbsent(variant.getKey(), _ -> new Measurements()).add(rate);
       }
     }
-    rates.forEach(
-        (variant, samples) -> {
-          String target = variant.startsWith("baseline") ? null : "> 150";
-          report.add(
-              new BenchResult(NAME, variant, samples.median(), "MB/s", target, samples.count()));
-        });
+    rates.forEach((variant, samples) -> {
+      String target = variant.startsWith("baseline") ? null : "> 150";
+      report.add(new BenchResult(NAME, variant, samples.median(), "MB/s", target, samples.count()));
+    });
   }
 
   private static double measureThroughput(ProcessBuilder builder, long bytes)

@@ -226,7 +226,7 @@ assert files and all(len(open(file, "rb").read()) == 8192 for file in files)'
       for (String variant : List.of("sshfs", "local", "mosey").subList(round > 0 ? 1 : 0, 3)) {
         double millis = sample(testCase, variant, round < 0 ? new Measurements() : waits);
         if (round >= 0) {
-          times.computeIfAbsent(variant, unused -> new Measurements()).add(millis);
+          times.computeIfAbsent(variant, _ -> new Measurements()).add(millis);
         }
       }
     }

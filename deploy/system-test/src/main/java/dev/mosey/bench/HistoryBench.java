@@ -43,11 +43,10 @@ final class HistoryBench {
               "history", RESTART + SMALL_TASKS + " tasks", smallRestartSeconds, "s", 1));
       medians(queries, rounds); // Warms up the node and the tools.
       Map<String, Double> small = medians(queries, rounds);
-      small.forEach(
-          (name, millis) ->
-              report.add(
-                  new BenchResult(
-                      "history", name + ", " + SMALL_TASKS + " tasks", millis, "ms", rounds)));
+      small.forEach((name, millis) ->
+          report.add(
+              new BenchResult(
+                  "history", name + ", " + SMALL_TASKS + " tasks", millis, "ms", rounds)));
       for (int i = 0; i < ARRAYS; i++) {
         report.step("filling the history, array", i + 1, ARRAYS);
         addCancelledArray(cluster, arrayTasks);
@@ -91,16 +90,15 @@ final class HistoryBench {
 
   private static Map<String, Double> medians(Map<String, Runnable> queries, int rounds) {
     Map<String, Double> medians = new HashMap<>();
-    queries.forEach(
-        (name, query) -> {
-          Measurements latencies = new Measurements();
-          for (int round = 0; round < rounds; round++) {
-            long startNanos = System.nanoTime();
-            query.run();
-            latencies.add((System.nanoTime() - startNanos) / 1e6);
-          }
-          medians.put(name, latencies.median());
-        });
+    queries.forEach((name, query) -> {
+      Measurements latencies = new Measurements();
+      for (int round = 0; round < rounds; round++) {
+        long startNanos = System.nanoTime();
+        query.run();
+        latencies.add((System.nanoTime() - startNanos) / 1e6);
+      }
+      medians.put(name, latencies.median());
+    });
     return medians;
   }
 

@@ -218,13 +218,12 @@ final class HomeBench {
     while (System.nanoTime() < startNanos + duration.toNanos()) {
       permits.acquire();
       submit(TRUE_COMMAND)
-          .whenComplete(
-              (reply, failure) -> {
-                if (reply instanceof BooksReply.Accepted) {
-                  accepted.incrementAndGet();
-                }
-                permits.release();
-              });
+          .whenComplete((reply, failure) -> {
+            if (reply instanceof BooksReply.Accepted) {
+              accepted.incrementAndGet();
+            }
+            permits.release();
+          });
     }
     permits.acquire(IN_FLIGHT);
     return accepted.get() * 1e9 / (System.nanoTime() - startNanos);

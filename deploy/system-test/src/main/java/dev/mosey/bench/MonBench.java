@@ -17,21 +17,14 @@ final class MonBench {
     Map<String, Supplier<String>> small = SampleScreens.forCluster(NODES / 10);
     Map<String, Supplier<String>> large = SampleScreens.forCluster(NODES);
     large.values().forEach(screen -> medianMillis(screen, rounds)); // Warms up the JVM.
-    small.forEach(
-        (name, screen) ->
-            report.add(
-                new BenchResult(
-                    "mon", name + ", 50 nodes", medianMillis(screen, rounds), "ms", rounds)));
-    large.forEach(
-        (name, screen) ->
-            report.add(
-                new BenchResult(
-                    "mon",
-                    name + ", 500 nodes",
-                    medianMillis(screen, rounds),
-                    "ms",
-                    "< 100",
-                    rounds)));
+    small.forEach((name, screen) ->
+        report.add(
+            new BenchResult(
+                "mon", name + ", 50 nodes", medianMillis(screen, rounds), "ms", rounds)));
+    large.forEach((name, screen) ->
+        report.add(
+            new BenchResult(
+                "mon", name + ", 500 nodes", medianMillis(screen, rounds), "ms", "< 100", rounds)));
   }
 
   private static double medianMillis(Supplier<String> screen, int rounds) {

@@ -34,15 +34,14 @@ final class ProcessUsage {
 
   private static double cpuTicks(ProcessHandle process) {
     return readProcFile(process, "stat")
-        .map(
-            stat -> {
-              String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-              long ticks = 0;
-              for (int field = UTIME_FIELD; field <= CSTIME_FIELD; field++) {
-                ticks += Long.parseLong(fields[field]);
-              }
-              return (double) ticks;
-            })
+        .map(stat -> {
+          String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
+          long ticks = 0;
+          for (int field = UTIME_FIELD; field <= CSTIME_FIELD; field++) {
+            ticks += Long.parseLong(fields[field]);
+          }
+          return (double) ticks;
+        })
         .orElse(0.0);
   }
 

@@ -38,8 +38,7 @@ final class PythonBench {
           .computeIfAbsent(sample.path("name").asText(), _ -> new Measurements())
           .add(sample.path("seconds").asDouble());
     }
-    seconds.forEach(
-        (name, samples) ->
-            report.add(new BenchResult(NAME, name, samples.median(), "s", samples.count())));
+    seconds.forEach((name, samples) ->
+        report.add(new BenchResult(NAME, name, samples.median(), "s", samples.count())));
   }
 }

@@ -118,15 +118,14 @@ final class SlurmBench {
         differenceCount += countDifferences(suite, moseyLines, slurmLines);
       }
     }
-    times.forEach(
-        (labelPrefix, samples) ->
-            report.add(
-                new BenchResult(
-                    NAME,
-                    labelPrefix + SUITE_LABELS.get(suite) + suffix,
-                    samples.median(),
-                    "s",
-                    rounds)));
+    times.forEach((labelPrefix, samples) ->
+        report.add(
+            new BenchResult(
+                NAME,
+                labelPrefix + SUITE_LABELS.get(suite) + suffix,
+                samples.median(),
+                "s",
+                rounds)));
     if (slurm.isPresent() && suite.matches("make|wide.*")) {
       double ratio = times.get("").median() / times.get(BASELINE).median();
       report.add(

@@ -93,12 +93,11 @@ final class SpawnBench {
       }
     }
     List<BenchResult> results = new ArrayList<>();
-    rates.forEach(
-        (label, rate) -> {
-          results.add(new BenchResult("spawn", label, rate.median(), "/s", rounds));
-          double cpuPerSpawn = cpuTimes.get(label).median();
-          results.add(new BenchResult("spawn", label + ", CPU each", cpuPerSpawn, "ms", rounds));
-        });
+    rates.forEach((label, rate) -> {
+      results.add(new BenchResult("spawn", label, rate.median(), "/s", rounds));
+      double cpuPerSpawn = cpuTimes.get(label).median();
+      results.add(new BenchResult("spawn", label + ", CPU each", cpuPerSpawn, "ms", rounds));
+    });
     if (!canOpenPamSession) {
       results.add(BenchResult.absent("spawn", PAM_LABEL + " (needs root and " + PAM_FILE + ")"));
     }
@@ -138,12 +137,11 @@ final class SpawnBench {
     for (int i = 0; i < 2; i++) {
       threads.add(
           Thread.ofPlatform()
-              .start(
-                  () -> {
-                    while (remaining.getAndDecrement() > 0) {
-                      runOnce();
-                    }
-                  }));
+              .start(() -> {
+                while (remaining.getAndDecrement() > 0) {
+                  runOnce();
+                }
+              }));
     }
     for (Thread thread : threads) {
       thread.join();

@@ -277,9 +277,8 @@ public final class Chaos {
         .forEach(description -> violations.add(new Violation(DUPLICATE_JOB, "", description)));
     loadGenerator
         .unacknowledgedJobs(lines)
-        .forEach(
-            id ->
-                violations.add(new Violation(DUPLICATE_JOB, id, "no client received this job ID")));
+        .forEach(id ->
+            violations.add(new Violation(DUPLICATE_JOB, id, "no client received this job ID")));
     faultInjector
         .undetectedCorruptions()
         .forEach(description -> violations.add(new Violation(CORRUPT_STARTUP, "", description)));
@@ -318,12 +317,11 @@ public final class Chaos {
     Path reports = directory.resolve("witness" + WitnessLog.CORRUPTION_SUFFIX);
     return Files.exists(reports)
         ? Files.readAllLines(reports).stream()
-            .map(
-                id ->
-                    new Violation(
-                        HistoryChecker.Guarantee.OUTPUT,
-                        id,
-                        "the task found a wrong word in its memory"))
+            .map(id ->
+                new Violation(
+                    HistoryChecker.Guarantee.OUTPUT,
+                    id,
+                    "the task found a wrong word in its memory"))
             .toList()
         : List.of();
   }
@@ -377,10 +375,8 @@ public final class Chaos {
       try (ExecutorService executor = Executors.newFixedThreadPool(PARALLEL_QUERIES)) {
         for (SubmittedTask task : unfinishedTasks) {
           queries.add(
-              executor.submit(
-                  () ->
-                      fetchOutcome(task.id())
-                          .ifPresent(outcome -> outcomes.put(task.id(), outcome))));
+              executor.submit(() ->
+                  fetchOutcome(task.id()).ifPresent(outcome -> outcomes.put(task.id(), outcome))));
         }
       }
       LoadGenerator.reapCompleted(queries);
@@ -420,9 +416,8 @@ public final class Chaos {
     List<String> outputLines =
         loadGenerator
             .readResultFile(id)
-            .map(
-                lines ->
-                    wasLostOnItsHome(job.get().body()) ? lines.stream().distinct().toList() : lines)
+            .map(lines ->
+                wasLostOnItsHome(job.get().body()) ? lines.stream().distinct().toList() : lines)
             .orElse(output.get().text().lines().toList());
     return Optional.of(
         new ReportedOutcome(
@@ -436,9 +431,8 @@ public final class Chaos {
     return job.path("move").asText().equals("live")
         && job.path("attempts")
             .valueStream()
-            .anyMatch(
-                attempt ->
-                    attempt.path("host").equals(job.path("home")) && attempt.has("resumed_from"));
+            .anyMatch(attempt ->
+                attempt.path("host").equals(job.path("home")) && attempt.has("resumed_from"));
   }
 
   private void report(CheckResult checkResult, List<Violation> violations) {
@@ -464,10 +458,9 @@ public final class Chaos {
       System.out.printf(
           "%-16s %d%n", guarantee.name().toLowerCase(Locale.ROOT).replace('_', ' '), count);
     }
-    violations.forEach(
-        violation ->
-            System.out.println(
-                violation.guarantee() + " " + violation.id() + " " + violation.description()));
+    violations.forEach(violation ->
+        System.out.println(
+            violation.guarantee() + " " + violation.id() + " " + violation.description()));
   }
 
   private static void printRecoveries(String label, CheckResult checkResult, boolean wasHomeUp) {
@@ -503,10 +496,8 @@ public final class Chaos {
     double limitSeconds = recoveryLimitSeconds();
     checkResult.recoveries().stream()
         .filter(recovery -> recovery.wasHomeUp() && recovery.seconds() > limitSeconds)
-        .forEach(
-            recovery ->
-                printRecovery(
-                    String.format(Locale.ROOT, "more than %.0f s", limitSeconds), recovery));
+        .forEach(recovery ->
+            printRecovery(String.format(Locale.ROOT, "more than %.0f s", limitSeconds), recovery));
   }
 
   private static void printRecovery(String label, HistoryChecker.Recovery recovery) {

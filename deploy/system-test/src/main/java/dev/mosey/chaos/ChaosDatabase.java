@@ -38,10 +38,9 @@ final class ChaosDatabase implements AutoCloseable {
   ChaosDatabase(Path directory, String host) throws IOException {
     this.binDirectory =
         findBinDirectory()
-            .orElseThrow(
-                () ->
-                    new TestbedException(
-                        "--store postgresql needs PostgreSQL here (Debian: postgresql)"));
+            .orElseThrow(() ->
+                new TestbedException(
+                    "--store postgresql needs PostgreSQL here (Debian: postgresql)"));
     this.directory = Files.createDirectories(directory);
     this.host = host;
     this.port = TestPorts.allocate(1).getFirst();

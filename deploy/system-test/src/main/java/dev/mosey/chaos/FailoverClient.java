@@ -132,14 +132,13 @@ final class FailoverClient {
     return get(node, "nodes")
         .filter(response -> response.status() == 200)
         .map(response -> response.body().path("items"))
-        .map(
-            items -> {
-              int upCount = 0;
-              for (JsonNode item : items) {
-                upCount += item.path("state").asText().equals("up") ? 1 : 0;
-              }
-              return upCount == memberCount;
-            })
+        .map(items -> {
+          int upCount = 0;
+          for (JsonNode item : items) {
+            upCount += item.path("state").asText().equals("up") ? 1 : 0;
+          }
+          return upCount == memberCount;
+        })
         .orElse(false);
   }
 }

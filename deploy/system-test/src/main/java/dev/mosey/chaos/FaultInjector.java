@@ -261,11 +261,10 @@ final class FaultInjector {
   private void killOneWorkload(ChaosNode node) {
     node.workloads().entrySet().stream()
         .limit(1)
-        .forEach(
-            workload -> {
-              killedTasks.add(workload.getKey());
-              workload.getValue().destroyForcibly();
-            });
+        .forEach(workload -> {
+          killedTasks.add(workload.getKey());
+          workload.getValue().destroyForcibly();
+        });
   }
 
   private static List<ProcessHandle> firstIfAny(List<ProcessHandle> processes) {
@@ -347,16 +346,15 @@ final class FaultInjector {
     node.kill();
     node.corruptor()
         .journalBit(position)
-        .ifPresent(
-            bit -> {
-              bit.flip();
-              node.start();
-              if (!node.exitsWithin(CORRUPTION_EXIT_TIMEOUT_SECONDS)) {
-                undetectedCorruptions.add(node.name() + " started from " + bit);
-                node.kill();
-              }
-              bit.flip();
-            });
+        .ifPresent(bit -> {
+          bit.flip();
+          node.start();
+          if (!node.exitsWithin(CORRUPTION_EXIT_TIMEOUT_SECONDS)) {
+            undetectedCorruptions.add(node.name() + " started from " + bit);
+            node.kill();
+          }
+          bit.flip();
+        });
     node.start();
   }
 }

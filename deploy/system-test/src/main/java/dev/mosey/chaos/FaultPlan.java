@@ -235,11 +235,10 @@ final class FaultPlan {
 
   private List<List<String>> linksAcross(Set<String> side) {
     List<List<String>> links = new ArrayList<>();
-    side.forEach(
-        node ->
-            allNodes.stream()
-                .filter(other -> !side.contains(other))
-                .forEach(other -> links.add(List.of(node, other))));
+    side.forEach(node ->
+        allNodes.stream()
+            .filter(other -> !side.contains(other))
+            .forEach(other -> links.add(List.of(node, other))));
     Collections.shuffle(links, random);
     return links;
   }

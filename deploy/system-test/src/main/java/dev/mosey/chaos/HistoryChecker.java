@@ -147,10 +147,9 @@ final class HistoryChecker {
         .forEach(line -> linesByTask.computeIfAbsent(line.id(), id -> new ArrayList<>()).add(line));
     Map<String, SubmittedTask> tasksById = new LinkedHashMap<>();
     history.tasks().forEach(task -> tasksById.put(task.id(), task));
-    linesByTask.forEach(
-        (id, lines) ->
-            checker.checkAttempts(
-                id, tasksById.containsKey(id) ? tasksById.get(id).kind() : null, lines));
+    linesByTask.forEach((id, lines) ->
+        checker.checkAttempts(
+            id, tasksById.containsKey(id) ? tasksById.get(id).kind() : null, lines));
     for (SubmittedTask task : tasksById.values()) {
       List<Line> lines = linesByTask.getOrDefault(task.id(), List.of());
       checker.checkOutcome(task, history.outcomes().get(task.id()), lines);

@@ -264,11 +264,10 @@ final class LoadGenerator implements Runnable {
     Set<String> killedIds = killedTasks.get();
     double now = uptimeSeconds();
     return submittedTasks.values().stream()
-        .filter(
-            task ->
-                task.cancelRequests() == 0
-                    && task.dependency() == null
-                    && !killedIds.contains(task.id()))
+        .filter(task ->
+            task.cancelRequests() == 0
+                && task.dependency() == null
+                && !killedIds.contains(task.id()))
         .filter(task -> !isFinished(task, lastLines.get(task.id()), now))
         .toList();
   }
@@ -455,15 +454,14 @@ final class LoadGenerator implements Runnable {
     }
     List<SubmittedTask> tasks =
         submission.taskIds(id.get()).stream()
-            .map(
-                taskId ->
-                    new SubmittedTask(
-                        taskId,
-                        submission.kind,
-                        submission.steps,
-                        Double.NaN,
-                        0,
-                        submission.dependency))
+            .map(taskId ->
+                new SubmittedTask(
+                    taskId,
+                    submission.kind,
+                    submission.steps,
+                    Double.NaN,
+                    0,
+                    submission.dependency))
             .toList();
     tasks.forEach(task -> submittedTasks.put(task.id(), task));
     jobIds.put(submission, id.get());

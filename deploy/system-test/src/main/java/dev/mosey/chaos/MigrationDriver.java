@@ -141,11 +141,10 @@ final class MigrationDriver {
   private List<String> healthyNodes(ChaosNode observer) {
     return client.get(observer, "nodes").stream()
         .flatMap(response -> response.body().path("items").valueStream())
-        .filter(
-            node ->
-                node.path("state").asText().equals("up")
-                    && node.path("mode").asText().equals("open")
-                    && node.path("age_seconds").asDouble() < REPORT_AGE_SECONDS_MAX)
+        .filter(node ->
+            node.path("state").asText().equals("up")
+                && node.path("mode").asText().equals("open")
+                && node.path("age_seconds").asDouble() < REPORT_AGE_SECONDS_MAX)
         .map(node -> node.path("name").asText())
         .toList();
   }

@@ -100,9 +100,8 @@ final class DemoTables {
   /** Formats counts as {@code alpha 3, beta 1}. */
   static String formatCounts(Map<String, Integer> countsByHost) {
     StringBuilder text = new StringBuilder();
-    countsByHost.forEach(
-        (host, count) ->
-            text.append(text.isEmpty() ? "" : ", ").append(host).append(' ').append(count));
+    countsByHost.forEach((host, count) ->
+        text.append(text.isEmpty() ? "" : ", ").append(host).append(' ').append(count));
     return text.toString();
   }
 }

@@ -109,12 +109,11 @@ class ArchitectureTest {
     List<JavaMethod> handlers =
         CLASSES.stream()
             .flatMap(type -> type.getMethods().stream())
-            .filter(
-                method ->
-                    method
-                        .getRawReturnType()
-                        .getName()
-                        .matches("org\\.apache\\.pekko\\..*(Behavior|Handler)"))
+            .filter(method ->
+                method
+                    .getRawReturnType()
+                    .getName()
+                    .matches("org\\.apache\\.pekko\\..*(Behavior|Handler)"))
             .toList();
     assertThat(handlers)
         .map(CallGraph::nameOf)
@@ -153,11 +152,10 @@ class ArchitectureTest {
         examples.keySet().stream().map(pair -> Edge.create(pair.get(0), pair.get(1))).toList();
 
     assertThat(CycleDetector.detectCycles(packages, edges))
-        .map(
-            cycle ->
-                cycle.getEdges().stream()
-                    .map(edge -> examples.get(List.of(edge.getOrigin(), edge.getTarget())))
-                    .toList())
+        .map(cycle ->
+            cycle.getEdges().stream()
+                .map(edge -> examples.get(List.of(edge.getOrigin(), edge.getTarget())))
+                .toList())
         .isEmpty();
   }
 
@@ -220,10 +218,9 @@ class ArchitectureTest {
   @Test
   void daemonStartsHelpersThroughOneLauncher() {
     assertThat(CLASSES.that(resideInAPackage(NODE)))
-        .filteredOn(
-            type ->
-                type.getConstructorCallsFromSelf().stream()
-                    .anyMatch(call -> call.getTargetOwner().isEquivalentTo(ProcessBuilder.class)))
+        .filteredOn(type ->
+            type.getConstructorCallsFromSelf().stream()
+                .anyMatch(call -> call.getTargetOwner().isEquivalentTo(ProcessBuilder.class)))
         .extracting(type -> type.getSimpleName())
         .containsExactlyInAnyOrder("Launcher", "NativeKeeper", "StandbyHomes");
   }
@@ -324,12 +321,11 @@ class ArchitectureTest {
     List<Use> uses = new ArrayList<>();
     CLASSES.stream()
         .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
-        .map(
-            dependency ->
-                new Use(
-                    dependency.getOriginClass().getPackageName(),
-                    dependency.getTargetClass().getPackageName(),
-                    dependency.getDescription()))
+        .map(dependency ->
+            new Use(
+                dependency.getOriginClass().getPackageName(),
+                dependency.getTargetClass().getPackageName(),
+                dependency.getDescription()))
         .filter(use -> use.target().startsWith("dev.mosey.") && !use.target().equals(use.origin()))
         .forEach(uses::add);
     List<Use> namedUses = SourceDependencies.find(SourceDependencies.listMainSources(root));

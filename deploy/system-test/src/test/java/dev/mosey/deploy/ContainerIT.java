@@ -32,11 +32,10 @@ class ContainerIT {
   @Test
   void instructionsAreValidAndPathsExistInDistribution() {
     assertThat(instructions)
-        .allMatch(
-            line ->
-                line.matches(
-                    "(FROM|RUN|COPY|ENV|USER|WORKDIR|VOLUME|EXPOSE|HEALTHCHECK|STOPSIGNAL"
-                        + "|ENTRYPOINT) .+"));
+        .allMatch(line ->
+            line.matches(
+                "(FROM|RUN|COPY|ENV|USER|WORKDIR|VOLUME|EXPOSE|HEALTHCHECK|STOPSIGNAL"
+                    + "|ENTRYPOINT) .+"));
     Matcher path = IMAGE_PATH.matcher(String.join("\n", instructions));
     int pathCount = 0;
     while (path.find()) {
@@ -53,17 +52,16 @@ class ContainerIT {
   void composeBuildsFromDistributionAndWaitsForDrain() {
     assertThat(services).containsOnlyKeys("alpha", "beta", "gamma");
     Path compose = root.resolve("deploy/container");
-    services.forEach(
-        (name, service) -> {
-          Map<?, ?> build = (Map<?, ?>) service.get("build");
-          Path context = compose.resolve((String) build.get("context")).normalize();
-          assertThat(context).isEqualTo(distribution);
-          assertThat(context.resolve((String) build.get("dockerfile"))).exists();
-          assertThat(service).containsEntry("hostname", name);
-          assertThat((String) service.get("stop_grace_period")).isEqualTo("100s");
-          assertThat(service.get("volumes").toString())
-              .contains(name + ":/var/lib/mosey", "key:/var/lib/mosey-key");
-        });
+    services.forEach((name, service) -> {
+      Map<?, ?> build = (Map<?, ?>) service.get("build");
+      Path context = compose.resolve((String) build.get("context")).normalize();
+      assertThat(context).isEqualTo(distribution);
+      assertThat(context.resolve((String) build.get("dockerfile"))).exists();
+      assertThat(service).containsEntry("hostname", name);
+      assertThat((String) service.get("stop_grace_period")).isEqualTo("100s");
+      assertThat(service.get("volumes").toString())
+          .contains(name + ":/var/lib/mosey", "key:/var/lib/mosey-key");
+    });
   }
 
   @Test
@@ -130,9 +128,8 @@ class ContainerIT {
     lines.add("kill -TERM $alpha $beta $gamma");
     services
         .keySet()
-        .forEach(
-            name ->
-                lines.add("wait $" + name + " && s=0 || s=$?; echo " + name + " ended with $s"));
+        .forEach(name ->
+            lines.add("wait $" + name + " && s=0 || s=$?; echo " + name + " ended with $s"));
     return lines;
   }
 

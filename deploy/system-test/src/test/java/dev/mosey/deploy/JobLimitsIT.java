@@ -419,15 +419,13 @@ class JobLimitsIT {
             "--need gpu=3",
             "--memory 1024M",
             "--memory 1025M")
-        .forEach(
-            (atLimit, aboveLimit) -> {
-              String id =
-                  run(ANN, "alpha", "mosq submit --hold " + atLimit + " -- true").ok().line();
-              assertFails(run(BOB, "beta", "mosq submit " + aboveLimit + " -- true"), BOB);
-              assertFails(run(ANN, "beta", "mosq update " + id + " " + aboveLimit), ANN);
-              assertUsable(id);
-              assertFails(run(ANN, "beta", "mosq retry " + id + " " + aboveLimit), ANN);
-            });
+        .forEach((atLimit, aboveLimit) -> {
+          String id = run(ANN, "alpha", "mosq submit --hold " + atLimit + " -- true").ok().line();
+          assertFails(run(BOB, "beta", "mosq submit " + aboveLimit + " -- true"), BOB);
+          assertFails(run(ANN, "beta", "mosq update " + id + " " + aboveLimit), ANN);
+          assertUsable(id);
+          assertFails(run(ANN, "beta", "mosq retry " + id + " " + aboveLimit), ANN);
+        });
   }
 
   @Test

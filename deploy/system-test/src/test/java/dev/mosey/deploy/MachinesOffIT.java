@@ -76,10 +76,9 @@ class MachinesOffIT {
     long startNanos = System.nanoTime();
     machines.forEach(lab.network()::heal);
     machines.stream()
-        .map(
-            machine ->
-                CompletableFuture.runAsync(
-                    () -> on(machine, "mosixd start"), Thread.ofPlatform()::start))
+        .map(machine ->
+            CompletableFuture.runAsync(
+                () -> on(machine, "mosixd start"), Thread.ofPlatform()::start))
         .toList()
         .forEach(CompletableFuture::join);
     System.out.printf("%5.1f s: started %s%n", (System.nanoTime() - startNanos) / 1e9, machines);

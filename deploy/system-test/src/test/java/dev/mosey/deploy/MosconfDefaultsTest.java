@@ -33,13 +33,12 @@ class MosconfDefaultsTest {
   @Test
   void helpShowsTheDeclaredDefaults() {
     Config defaults = ConfigFactory.defaultReference().getConfig("mosd");
-    KEYS_BY_OPTION.forEach(
-        (name, key) ->
-            assertThat(Mosconf.command().options())
-                .filteredOn(option -> option.name().equals(name))
-                .extracting(Option::help)
-                .singleElement()
-                .asString()
-                .containsPattern("default: " + defaults.getString(key) + "[,)]"));
+    KEYS_BY_OPTION.forEach((name, key) ->
+        assertThat(Mosconf.command().options())
+            .filteredOn(option -> option.name().equals(name))
+            .extracting(Option::help)
+            .singleElement()
+            .asString()
+            .containsPattern("default: " + defaults.getString(key) + "[,)]"));
   }
 }

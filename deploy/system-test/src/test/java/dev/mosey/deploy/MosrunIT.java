@@ -76,12 +76,11 @@ class MosrunIT {
             1,
             "mosim --help",
             1)
-        .forEach(
-            (command, status) -> {
-              CommandResult result = shell(setup + "LC_ALL=C " + command + " >/dev/full");
-              assertThat(result.status()).as(command).isEqualTo(status);
-              assertThat(result.err()).as(command).containsOnlyOnce("No space left on device");
-            });
+        .forEach((command, status) -> {
+          CommandResult result = shell(setup + "LC_ALL=C " + command + " >/dev/full");
+          assertThat(result.status()).as(command).isEqualTo(status);
+          assertThat(result.err()).as(command).containsOnlyOnce("No space left on device");
+        });
   }
 
   @ParameterizedTest

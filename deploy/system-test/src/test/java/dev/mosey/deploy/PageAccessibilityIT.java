@@ -95,9 +95,8 @@ class PageAccessibilityIT extends WebPageTestSupport {
     return node.get("properties") instanceof List<?> properties
         && properties.stream()
             .map(Map.class::cast)
-            .anyMatch(
-                property ->
-                    "focusable".equals(property.get("name")) && isTrue(value(property, "value")));
+            .anyMatch(property ->
+                "focusable".equals(property.get("name")) && isTrue(value(property, "value")));
   }
 
   private static boolean isTrue(Object value) {
@@ -106,27 +105,26 @@ class PageAccessibilityIT extends WebPageTestSupport {
 
   @Test
   void controlsHaveAccessibleNames() {
-    checkEveryView(
-        () -> {
-          Set<String> unnamedRoles = new TreeSet<>();
-          Set<String> roles = new TreeSet<>();
-          for (Object entry : accessibilityTree()) {
-            Map<?, ?> node = (Map<?, ?>) entry;
-            String role = Objects.toString(value(node, "role"), "none");
-            if (isTrue(node.get("ignored")) || role.equals("RootWebArea")) {
-              continue;
-            }
-            roles.add(role);
-            if ((ROLES_NEEDING_NAME.contains(role) || isFocusable(node))
-                && Objects.toString(value(node, "name"), "").isBlank()) {
-              unnamedRoles.add(role);
-            }
-          }
-          assertThat(unnamedRoles).as(browser.getCurrentUrl()).isEmpty();
-          if (!roles.contains("dialog")) {
-            assertThat(roles).contains("banner", "navigation", "main", "heading", "status");
-          }
-        });
+    checkEveryView(() -> {
+      Set<String> unnamedRoles = new TreeSet<>();
+      Set<String> roles = new TreeSet<>();
+      for (Object entry : accessibilityTree()) {
+        Map<?, ?> node = (Map<?, ?>) entry;
+        String role = Objects.toString(value(node, "role"), "none");
+        if (isTrue(node.get("ignored")) || role.equals("RootWebArea")) {
+          continue;
+        }
+        roles.add(role);
+        if ((ROLES_NEEDING_NAME.contains(role) || isFocusable(node))
+            && Objects.toString(value(node, "name"), "").isBlank()) {
+          unnamedRoles.add(role);
+        }
+      }
+      assertThat(unnamedRoles).as(browser.getCurrentUrl()).isEmpty();
+      if (!roles.contains("dialog")) {
+        assertThat(roles).contains("banner", "navigation", "main", "heading", "status");
+      }
+    });
   }
 
   /** A script that lists text with a contrast ratio below 4.5:1, or below 3:1 for large text. */
@@ -167,15 +165,14 @@ class PageAccessibilityIT extends WebPageTestSupport {
 
   @Test
   void textHasEnoughContrastInLightAndDarkThemes() {
-    checkEveryView(
-        () -> {
-          for (String scheme : List.of("light", "dark")) {
-            setColourScheme(scheme);
-            assertThat((List<?>) browser.executeScript(FIND_LOW_CONTRAST))
-                .as("%s, %s", browser.getCurrentUrl(), scheme)
-                .isEmpty();
-          }
-        });
+    checkEveryView(() -> {
+      for (String scheme : List.of("light", "dark")) {
+        setColourScheme(scheme);
+        assertThat((List<?>) browser.executeScript(FIND_LOW_CONTRAST))
+            .as("%s, %s", browser.getCurrentUrl(), scheme)
+            .isEmpty();
+      }
+    });
   }
 
   /** A script that lists elements that overflow the right edge, wrap or are too small to tap. */
@@ -206,11 +203,10 @@ class PageAccessibilityIT extends WebPageTestSupport {
   @Test
   void fitsPhoneScreen() {
     setViewport(360, 740);
-    checkEveryView(
-        () ->
-            assertThat((List<?>) browser.executeScript(FIND_LAYOUT_PROBLEMS))
-                .as(browser.getCurrentUrl())
-                .isEmpty());
+    checkEveryView(() ->
+        assertThat((List<?>) browser.executeScript(FIND_LAYOUT_PROBLEMS))
+            .as(browser.getCurrentUrl())
+            .isEmpty());
   }
 
   /** Sends a key to the focused element. */

@@ -145,17 +145,16 @@ class RestartIT {
         command -> command.contains("-Dmosey.home=" + nextVersion + "\0"));
     String laterId = mosey.run("mosq", "submit", "--", "true").ok().line();
     Files.createFile(stopFile);
-    hostsByJob.forEach(
-        (id, node) -> {
-          assertThat(mosey.run("mosq", "wait", id).status()).as(id).isEqualTo(7);
-          JsonNode job = mosey.json("mosq", "show", id);
-          assertThat(job.path("incarnation").asInt()).as(id).isEqualTo(1);
-          assertThat(job.path("restarts").asInt()).as(id).isZero();
-          assertThat(job.path("host").asText()).as(id).isEqualTo(node);
-          String out = mosey.run("mosq", "logs", id).ok().out();
-          long pid = Long.parseLong(out.lines().findFirst().orElseThrow().split(" ")[2]);
-          assertThat(out).as(id).isEqualTo(expectedOutput(pid, out.lines().count() - 1));
-        });
+    hostsByJob.forEach((id, node) -> {
+      assertThat(mosey.run("mosq", "wait", id).status()).as(id).isEqualTo(7);
+      JsonNode job = mosey.json("mosq", "show", id);
+      assertThat(job.path("incarnation").asInt()).as(id).isEqualTo(1);
+      assertThat(job.path("restarts").asInt()).as(id).isZero();
+      assertThat(job.path("host").asText()).as(id).isEqualTo(node);
+      String out = mosey.run("mosq", "logs", id).ok().out();
+      long pid = Long.parseLong(out.lines().findFirst().orElseThrow().split(" ")[2]);
+      assertThat(out).as(id).isEqualTo(expectedOutput(pid, out.lines().count() - 1));
+    });
     mosey.run("mosq", "wait", laterId).ok();
     for (Path outputFile : attachedOutputs) {
       List<String> lines =

@@ -39,10 +39,8 @@ class RoutineEventsIT {
             shell("beta", submit.formatted("beta")),
             shell("beta", submit.formatted("gamma")),
             shell("alpha", submit.formatted("beta")));
-    ids.forEach(
-        id ->
-            mosey.await(
-                "output", () -> mosey.run("mosq", "logs", id).out(), out -> !out.isEmpty()));
+    ids.forEach(id ->
+        mosey.await("output", () -> mosey.run("mosq", "logs", id).out(), out -> !out.isEmpty()));
 
     mosey.signalDaemon("beta", "STOP");
     shell("alpha", "sleep 15");

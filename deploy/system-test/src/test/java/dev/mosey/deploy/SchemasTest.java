@@ -152,12 +152,11 @@ class SchemasTest {
     Set<String> commandsWithoutSchema = new TreeSet<>();
     schemas
         .index()
-        .forEach(
-            (command, files) -> {
-              if (files.isEmpty()) {
-                commandsWithoutSchema.add(command);
-              }
-            });
+        .forEach((command, files) -> {
+          if (files.isEmpty()) {
+            commandsWithoutSchema.add(command);
+          }
+        });
     assertThat(commandsWithoutSchema).isEqualTo(new TreeSet<>(PASS_THROUGH_COMMANDS));
     Set<String> referencedFiles = new TreeSet<>();
     schemas.index().values().forEach(referencedFiles::addAll);

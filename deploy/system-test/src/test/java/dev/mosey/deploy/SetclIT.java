@@ -124,10 +124,9 @@ class SetclIT {
           .isEqualTo(Installation.counterOutput(STEPS));
     }
     assertThat(guests)
-        .anySatisfy(
-            id ->
-                assertThat(mosey.json("mosq", "show", id).path("incarnation").asInt())
-                    .isGreaterThan(1));
+        .anySatisfy(id ->
+            assertThat(mosey.json("mosq", "show", id).path("incarnation").asInt())
+                .isGreaterThan(1));
   }
 
   private static String[] prependOptions(String[] command, String... options) {

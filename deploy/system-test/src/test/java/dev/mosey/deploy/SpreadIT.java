@@ -91,11 +91,10 @@ class SpreadIT {
   @Test
   void lostHostRepeatsNoEffect() {
     CompletableFuture<String> output =
-        CompletableFuture.supplyAsync(
-            () ->
-                run(
-                    "start -r gamma; sleep 1; touch ~/away; await 'grep -qs replayed=1 log';"
-                        + " finish"));
+        CompletableFuture.supplyAsync(() ->
+            run(
+                "start -r gamma; sleep 1; touch ~/away; await 'grep -qs replayed=1 log';"
+                    + " finish"));
     Path marker = mosey.homeFile("alpha", "away");
     mosey.await("the departure", () -> Files.exists(marker) || output.isDone(), isDone -> isDone);
     mosey.powerOff("gamma");

@@ -136,14 +136,13 @@ class UnusedDeclarationsTest {
             .findAttribute(Attributes.record())
             .map(RecordAttribute::components)
             .orElse(List.of())
-            .forEach(
-                component -> {
-                  String field = component.name().stringValue();
-                  if (!USED_MEMBERS.contains(name(classModel) + "." + field)
-                      && !isUsedBy(classModel, field)) {
-                    unread.add(simpleName(name(classModel)) + "." + field);
-                  }
-                });
+            .forEach(component -> {
+              String field = component.name().stringValue();
+              if (!USED_MEMBERS.contains(name(classModel) + "." + field)
+                  && !isUsedBy(classModel, field)) {
+                unread.add(simpleName(name(classModel)) + "." + field);
+              }
+            });
       }
     }
     assertThat(unread).isEmpty();
@@ -155,13 +154,12 @@ class UnusedDeclarationsTest {
         .filter(method -> !List.of("<init>", member).contains(method.methodName().stringValue()))
         .flatMap(method -> method.code().stream())
         .flatMap(code -> code.elementList().stream())
-        .anyMatch(
-            element ->
-                element instanceof FieldInstruction fieldAccess
-                        && fieldAccess.name().equalsString(member)
-                    || element instanceof InvokeInstruction call
-                        && call.owner().equals(record.thisClass())
-                        && call.name().equalsString(member));
+        .anyMatch(element ->
+            element instanceof FieldInstruction fieldAccess
+                    && fieldAccess.name().equalsString(member)
+                || element instanceof InvokeInstruction call
+                    && call.owner().equals(record.thisClass())
+                    && call.name().equalsString(member));
   }
 
   /** Covers commands, events, effects and messages: every record that implements a sealed type. */

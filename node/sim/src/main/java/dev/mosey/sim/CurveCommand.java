@@ -173,14 +173,13 @@ final class CurveCommand {
   private static List<CurveChart.Line> lines(
       List<String> workloads, List<Point> points, Function<Point, Estimate> metric) {
     return workloads.stream()
-        .map(
-            workload ->
-                new CurveChart.Line(
-                    workload,
-                    points.stream()
-                        .filter(point -> point.workload().equals(workload))
-                        .map(metric)
-                        .toList()))
+        .map(workload ->
+            new CurveChart.Line(
+                workload,
+                points.stream()
+                    .filter(point -> point.workload().equals(workload))
+                    .map(metric)
+                    .toList()))
         .toList();
   }
 }

@@ -134,10 +134,9 @@ final class ReplayCommand {
     if (Simulation.CENTRAL_POLICIES.containsAll(policies)) {
       Stream.of(HOMES, RunCommand.TUNES)
           .filter(parsed::has)
-          .forEach(
-              option ->
-                  invocation.warn(
-                      "ignoring " + option.name() + ", which does not apply to a central queue"));
+          .forEach(option ->
+              invocation.warn(
+                  "ignoring " + option.name() + ", which does not apply to a central queue"));
     } else if (parsed.has(HOMES)) {
       for (MachineList cluster : clusters(parsed, log)) {
         int size = cluster.machines().size();

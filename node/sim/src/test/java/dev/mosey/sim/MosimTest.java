@@ -98,11 +98,10 @@ class MosimTest {
     assertThat(out.size()).isZero();
     assertThat(err.toString(StandardCharsets.UTF_8).lines())
         .hasSize(2)
-        .satisfies(
-            lines -> {
-              assertThat(lines.getFirst()).startsWith("mosim: ").contains(message);
-              assertThat(lines.getLast()).startsWith("hint: ");
-            });
+        .satisfies(lines -> {
+          assertThat(lines.getFirst()).startsWith("mosim: ").contains(message);
+          assertThat(lines.getLast()).startsWith("hint: ");
+        });
   }
 
   @Test
@@ -240,12 +239,11 @@ class MosimTest {
         .isZero();
     assertThat(new ObjectMapper().readTree(out.toByteArray()).get("items"))
         .hasSize(4)
-        .allSatisfy(
-            result -> {
-              assertThat(result.get("split_jobs").asInt()).isEqualTo(split);
-              assertThat(result.get("oversized_jobs").asInt()).isEqualTo(oversized);
-              assertThat(result.get("mean_wait_seconds").asDouble()).isEqualTo(wait);
-            });
+        .allSatisfy(result -> {
+          assertThat(result.get("split_jobs").asInt()).isEqualTo(split);
+          assertThat(result.get("oversized_jobs").asInt()).isEqualTo(oversized);
+          assertThat(result.get("mean_wait_seconds").asDouble()).isEqualTo(wait);
+        });
     assertThat(err.toString(StandardCharsets.UTF_8)).contains("line 4");
     assertThat(Files.readString(plot)).contains(">easy<", "p95 wait");
   }

@@ -326,9 +326,8 @@ public final class SeparateMachines implements AutoCloseable {
     return Stream.concat(
             commands.stream(),
             PRIVATE_DIRECTORIES.stream()
-                .map(
-                    privatePath ->
-                        "mount --no-canonicalize --rbind " + privatePath + " /" + privatePath))
+                .map(privatePath ->
+                    "mount --no-canonicalize --rbind " + privatePath + " /" + privatePath))
         .toList();
   }
 

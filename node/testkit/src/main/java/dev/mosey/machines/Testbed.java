@@ -320,11 +320,9 @@ public final class Testbed implements AutoCloseable {
     }
     List<CompletableFuture<Void>> starts =
         others.stream()
-            .map(
-                name ->
-                    CompletableFuture.runAsync(
-                        () -> startNode(name, "--seed", address(first)),
-                        Thread.ofPlatform()::start))
+            .map(name ->
+                CompletableFuture.runAsync(
+                    () -> startNode(name, "--seed", address(first)), Thread.ofPlatform()::start))
             .toList();
     try {
       starts.forEach(CompletableFuture::join);

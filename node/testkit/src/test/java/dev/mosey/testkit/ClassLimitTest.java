@@ -24,14 +24,13 @@ class ClassLimitTest {
   private Thread start(Class<?> testClass) {
     Thread thread =
         Thread.ofPlatform()
-            .start(
-                () -> {
-                  try (AutoCloseable _ = limit.acquire(testClass, 1)) {
-                    started.add(testClass);
-                  } catch (Exception e) {
-                    throw new AssertionError(e);
-                  }
-                });
+            .start(() -> {
+              try (AutoCloseable _ = limit.acquire(testClass, 1)) {
+                started.add(testClass);
+              } catch (Exception e) {
+                throw new AssertionError(e);
+              }
+            });
     while (thread.isAlive() && thread.getState() != Thread.State.WAITING) {
       Thread.onSpinWait();
     }

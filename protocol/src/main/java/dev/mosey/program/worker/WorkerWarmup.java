@@ -67,7 +67,7 @@ final class WorkerWarmup {
         new BufferedInputStream(Files.newInputStream(Path.of("/proc/self/stat")))) {
       file.readAllBytes();
     }
-    List<Step<?>> unused = List.of(Step.next(OptionalInt.empty()), Step.done());
+    var _ = List.of(Step.next(OptionalInt.empty()), Step.done());
   }
 
   /** Runs the warm-up on a background thread after a delay. */

@@ -26,16 +26,15 @@ public interface Tunnel extends Closeable {
   /** Relays both directions until both have ended or one fails, and then closes this end. */
   default void relay(InputStream in, OutputStream out) throws IOException {
     FutureTask<Void> writer =
-        new FutureTask<>(
-            () -> {
-              try {
-                writeFrames(out);
-              } catch (IOException e) {
-                close();
-                throw e;
-              }
-              return null;
-            });
+        new FutureTask<>(() -> {
+          try {
+            writeFrames(out);
+          } catch (IOException e) {
+            close();
+            throw e;
+          }
+          return null;
+        });
     Thread.startVirtualThread(writer);
     try {
       readFrames(in);

@@ -65,9 +65,8 @@ public final class JobNumber {
         .filter(home -> number >= JOB_MULTIPLIER && taskOffset(number, home) >= 0)
         .filter(home -> taskOffset(number, home) <= INDEX_MAX + 1)
         .sorted(Comparator.comparingLong(home -> taskOffset(number, home)))
-        .map(
-            home ->
-                new ProcessId(home, number / JOB_MULTIPLIER, (int) taskOffset(number, home) - 1))
+        .map(home ->
+            new ProcessId(home, number / JOB_MULTIPLIER, (int) taskOffset(number, home) - 1))
         .toList();
   }
 

@@ -55,7 +55,7 @@ public final class Trees {
             return FileVisitResult.CONTINUE;
           }
 
-          /** Also called for a directory that cannot be listed. */
+          // Also called for a directory that cannot be listed.
           @Override
           public FileVisitResult visitFileFailed(Path file, IOException failure)
               throws IOException {

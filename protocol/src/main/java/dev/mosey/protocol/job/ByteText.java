@@ -41,14 +41,13 @@ public final class ByteText {
     }
     ByteArrayOutputStream out = new ByteArrayOutputStream(text.length() + 16);
     text.codePoints()
-        .forEach(
-            codePoint -> {
-              if (isEscapedByte(codePoint)) {
-                out.write(codePoint - ESCAPE_BASE);
-              } else {
-                out.writeBytes(Character.toString(codePoint).getBytes(StandardCharsets.UTF_8));
-              }
-            });
+        .forEach(codePoint -> {
+          if (isEscapedByte(codePoint)) {
+            out.write(codePoint - ESCAPE_BASE);
+          } else {
+            out.writeBytes(Character.toString(codePoint).getBytes(StandardCharsets.UTF_8));
+          }
+        });
     return out.toByteArray();
   }
 

@@ -111,13 +111,12 @@ public record JobOptions(@JsonValue Map<String, String> values) {
    * @throws IllegalArgumentException if this version cannot obey one of them
    */
   public void validate() {
-    values.forEach(
-        (name, value) -> {
-          OptionKey.find(name)
-              .filter(OptionKey::isSetByUser)
-              .orElseThrow(() -> new IllegalArgumentException("unknown job option '" + name + "'"))
-              .parse(Objects.requireNonNullElse(value, ""));
-        });
+    values.forEach((name, value) -> {
+      OptionKey.find(name)
+          .filter(OptionKey::isSetByUser)
+          .orElseThrow(() -> new IllegalArgumentException("unknown job option '" + name + "'"))
+          .parse(Objects.requireNonNullElse(value, ""));
+    });
   }
 
   /**

@@ -17,14 +17,13 @@ public record NodeLayout(List<Node> nodes) {
   public static NodeLayout of(List<NodeShare> shares) {
     return new NodeLayout(
         shares.stream()
-            .map(
-                share ->
-                    new Node(
-                        share.host().node().value(),
-                        share.ranks(),
-                        Math.max(1, (long) Math.ceil(share.resources().cores())),
-                        (long) Math.ceil(share.resources().memoryMb()),
-                        (long) Math.ceil(share.resources().get(Resources.GPU))))
+            .map(share ->
+                new Node(
+                    share.host().node().value(),
+                    share.ranks(),
+                    Math.max(1, (long) Math.ceil(share.resources().cores())),
+                    (long) Math.ceil(share.resources().memoryMb()),
+                    (long) Math.ceil(share.resources().get(Resources.GPU))))
             .toList());
   }
 
@@ -69,17 +68,8 @@ public record NodeLayout(List<Node> nodes) {
   @Override
   public String toString() {
     return nodes.stream()
-        .map(
-            node ->
-                node.name
-                    + ":"
-                    + node.ranks
-                    + ":"
-                    + node.cores
-                    + ":"
-                    + node.memoryMb
-                    + ":"
-                    + node.gpus)
+        .map(node ->
+            node.name + ":" + node.ranks + ":" + node.cores + ":" + node.memoryMb + ":" + node.gpus)
         .collect(Collectors.joining(","));
   }
 }

@@ -86,14 +86,11 @@ public record NodeRequest(
 
   private Resources scale(Resources resources, double dividedFactor, double otherFactor) {
     Map<String, Double> amounts = new TreeMap<>(resources.amounts());
-    amounts.replaceAll(
-        (name, amount) -> {
-          String kind = Resources.gpuTypeIn(name) == null ? name : Resources.GPU;
-          boolean isAmount = Resources.isName(kind) || name.equals(Resources.NODE_CORES);
-          return isAmount
-              ? amount * (divided.contains(kind) ? dividedFactor : otherFactor)
-              : amount;
-        });
+    amounts.replaceAll((name, amount) -> {
+      String kind = Resources.gpuTypeIn(name) == null ? name : Resources.GPU;
+      boolean isAmount = Resources.isName(kind) || name.equals(Resources.NODE_CORES);
+      return isAmount ? amount * (divided.contains(kind) ? dividedFactor : otherFactor) : amount;
+    });
     return Resources.of(amounts);
   }
 }

@@ -105,12 +105,11 @@ public final class CommandTemplate {
         kinds[commandIndex] = ArgumentKind.SHELL;
       }
     } else {
-      INLINE_CODE_OPTIONS.forEach(
-          (name, option) -> {
-            if (name.matcher(program).matches()) {
-              classify(start, option, ArgumentKind.PROGRAM);
-            }
-          });
+      INLINE_CODE_OPTIONS.forEach((name, option) -> {
+        if (name.matcher(program).matches()) {
+          classify(start, option, ArgumentKind.PROGRAM);
+        }
+      });
     }
   }
 

@@ -70,11 +70,10 @@ public record Marks(int number, List<String> values) implements Substitution {
     Marks singleValue = new Marks(number, List.of(value));
     return PLACEHOLDER
         .matcher(argument)
-        .replaceAll(
-            match -> {
-              Marks source = match.group(2) == null ? singleValue : this;
-              return Matcher.quoteReplacement(source.of(match).getFirst());
-            });
+        .replaceAll(match -> {
+          Marks source = match.group(2) == null ? singleValue : this;
+          return Matcher.quoteReplacement(source.of(match).getFirst());
+        });
   }
 
   private static String applyModifier(String value, String modifier) {

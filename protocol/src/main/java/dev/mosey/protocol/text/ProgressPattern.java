@@ -81,6 +81,7 @@ public final class ProgressPattern {
    * @return the progress, such as {@code 42%}, or null if unknown
    * @throws IllegalStateException if matching takes too long
    */
+  @SuppressWarnings("JdkObsolete") // The output is a stream, whose end may split a match.
   public String read(CharSequence output) {
     Matcher matcher = pattern.matcher(new ReadLimitedText(output, new int[] {CHAR_READS_MAX}));
     while (matcher.find()) {

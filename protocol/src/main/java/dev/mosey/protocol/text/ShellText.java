@@ -64,9 +64,8 @@ final class ShellText {
     ShellText shell = new ShellText(text, substitution);
     String script = shell.replacePlaceholders();
     StringBuilder result = new StringBuilder();
-    shell.variables.forEach(
-        (value, name) ->
-            result.append(name).append("='").append(value.replace("'", "'\\''")).append("'; "));
+    shell.variables.forEach((value, name) ->
+        result.append(name).append("='").append(value.replace("'", "'\\''")).append("'; "));
     return result.append(script).toString();
   }
 
@@ -152,14 +151,13 @@ final class ShellText {
         substitution
             .pattern()
             .matcher(text.substring(position, endIndex))
-            .replaceAll(
-                match -> {
-                  String values = String.join(" ", substitution.of(match));
-                  boolean insertVerbatim = literal && !values.contains("\n");
-                  String replacement =
-                      insertVerbatim ? values : references('"', substitution.of(match));
-                  return Matcher.quoteReplacement(replacement);
-                }));
+            .replaceAll(match -> {
+              String values = String.join(" ", substitution.of(match));
+              boolean insertVerbatim = literal && !values.contains("\n");
+              String replacement =
+                  insertVerbatim ? values : references('"', substitution.of(match));
+              return Matcher.quoteReplacement(replacement);
+            }));
     position = endIndex;
     pendingHereDocument = null;
   }

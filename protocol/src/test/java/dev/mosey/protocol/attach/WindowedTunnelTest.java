@@ -53,23 +53,21 @@ class WindowedTunnelTest {
     Pair pair = connect();
     Tunnel tunnel = isWindowed ? new WindowedTunnel(pair.far()) : new Tunnel.OfSocket(pair.far());
     relays.add(
-        threads.submit(
-            () -> {
-              tunnel.relay(link.getInputStream(), link.getOutputStream());
-              return null;
-            }));
+        threads.submit(() -> {
+          tunnel.relay(link.getInputStream(), link.getOutputStream());
+          return null;
+        }));
     return pair.near();
   }
 
   private void startSending(Socket socket) {
     new Random(1).nextBytes(data);
     relays.add(
-        threads.submit(
-            () -> {
-              socket.getOutputStream().write(data);
-              socket.shutdownOutput();
-              return null;
-            }));
+        threads.submit(() -> {
+          socket.getOutputStream().write(data);
+          socket.shutdownOutput();
+          return null;
+        }));
   }
 
   private void assertReceivesData(Socket socket) throws IOException {
@@ -97,21 +95,20 @@ class WindowedTunnelTest {
   /** Copies frames as a relaying node does, and reports a heartbeat that follows data. */
   private void startCopying(Socket from, Socket to, CountDownLatch heartbeat) {
     relays.add(
-        threads.submit(
-            () -> {
-              DataInputStream in = new DataInputStream(from.getInputStream());
-              boolean hasData = false;
-              for (AttachFrame frame = AttachFrame.read(in);
-                  frame != null;
-                  frame = AttachFrame.read(in)) {
-                frame.writeTo(to.getOutputStream());
-                hasData |= frame.kind() == AttachFrame.STDIN;
-                if (hasData && frame.kind() == AttachFrame.ALIVE) {
-                  heartbeat.countDown();
-                }
-              }
-              return null;
-            }));
+        threads.submit(() -> {
+          DataInputStream in = new DataInputStream(from.getInputStream());
+          boolean hasData = false;
+          for (AttachFrame frame = AttachFrame.read(in);
+              frame != null;
+              frame = AttachFrame.read(in)) {
+            frame.writeTo(to.getOutputStream());
+            hasData |= frame.kind() == AttachFrame.STDIN;
+            if (hasData && frame.kind() == AttachFrame.ALIVE) {
+              heartbeat.countDown();
+            }
+          }
+          return null;
+        }));
   }
 
   @Test

@@ -235,9 +235,8 @@ class DirectoryImageTest {
     DirectoryImage.Bounds smallBounds = new DirectoryImage.Bounds(3, 1 << 20);
     assertThatThrownBy(() -> DirectoryImage.check(new ByteArrayInputStream(image), smallBounds))
         .hasMessage("too many files (the limit is 3)");
-    assertThatThrownBy(
-            () ->
-                DirectoryImage.check(new ByteArrayInputStream(forgeImage("../evil", null)), BOUNDS))
+    assertThatThrownBy(() ->
+            DirectoryImage.check(new ByteArrayInputStream(forgeImage("../evil", null)), BOUNDS))
         .hasMessageContaining("points outside the directory");
     assertThat(destination).isEmptyDirectory();
   }

@@ -52,11 +52,10 @@ class JobOptionsTest {
   void submissionCannotSetFindingsOrResults() {
     assertThat(OptionKey.names(key -> !key.isSetByUser()))
         .contains("snapshot", "layout", "requested")
-        .allSatisfy(
-            name ->
-                assertThatIllegalArgumentException()
-                    .isThrownBy(new JobOptions(Map.of(name, "1"))::validate)
-                    .withMessageContaining("unknown job option"));
+        .allSatisfy(name ->
+            assertThatIllegalArgumentException()
+                .isThrownBy(new JobOptions(Map.of(name, "1"))::validate)
+                .withMessageContaining("unknown job option"));
   }
 
   @ParameterizedTest

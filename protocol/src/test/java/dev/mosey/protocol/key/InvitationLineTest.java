@@ -77,12 +77,9 @@ final class InvitationLineTest {
     AtomicInteger generatedCount = new AtomicInteger();
     Callable<KeyMaterial> readOrCreateKey =
         () ->
-            keys.readOrMake(
-                () ->
-                    new KeyMaterial(
-                        KEY.privateKey(),
-                        KEY.certificate(),
-                        "t" + generatedCount.incrementAndGet()));
+            keys.readOrMake(() ->
+                new KeyMaterial(
+                    KEY.privateKey(), KEY.certificate(), "t" + generatedCount.incrementAndGet()));
     try (ExecutorService executor = Executors.newFixedThreadPool(4)) {
       List<KeyMaterial> results = new ArrayList<>();
       for (Future<KeyMaterial> future :

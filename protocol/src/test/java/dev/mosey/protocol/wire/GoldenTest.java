@@ -100,13 +100,10 @@ class GoldenTest {
     if (golden.isObject() && actual.isObject()) {
       golden
           .properties()
-          .forEach(
-              field ->
-                  problems.addAll(
-                      findIncompatibilities(
-                          field.getValue(),
-                          actual.path(field.getKey()),
-                          path + "/" + field.getKey())));
+          .forEach(field ->
+              problems.addAll(
+                  findIncompatibilities(
+                      field.getValue(), actual.path(field.getKey()), path + "/" + field.getKey())));
     } else if (golden.isArray() && actual.isArray()) {
       for (JsonNode element : golden) {
         boolean found = false;

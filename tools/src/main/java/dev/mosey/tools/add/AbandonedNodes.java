@@ -31,18 +31,15 @@ final class AbandonedNodes {
       ManagedCluster cluster = new ManagedCluster(context);
       cluster
           .nodes()
-          .forEach(
-              (name, node) -> {
-                if (!kept.contains(name)
-                    && failed.stream()
-                        .anyMatch(
-                            result ->
-                                isOn(result.remoteMachine(), node) && isStopped(cluster, result))
-                    && cluster.awaitState(
-                        name, /* shouldBeUp= */ false, DEPARTURE_TIMEOUT_SECONDS)) {
-                  context.client().execute(Request.post("/nodes/" + name + "/forget")).orFail();
-                }
-              });
+          .forEach((name, node) -> {
+            if (!kept.contains(name)
+                && failed.stream()
+                    .anyMatch(
+                        result -> isOn(result.remoteMachine(), node) && isStopped(cluster, result))
+                && cluster.awaitState(name, /* shouldBeUp= */ false, DEPARTURE_TIMEOUT_SECONDS)) {
+              context.client().execute(Request.post("/nodes/" + name + "/forget")).orFail();
+            }
+          });
     } catch (Failure e) {
       context.printNote("if 'mosctl status' lists a machine that failed, run 'mosctl forget NODE'");
     }

@@ -107,17 +107,16 @@ public final class RemoveCommand {
       context.printNote(
           "if 'mosctl status' still lists the machine's node, run 'mosctl forget NODE'");
     }
-    nodes.forEach(
-        (name, node) -> {
-          if (!names.isEmpty() && !names.contains(name) && !ManagedCluster.isUp(node)) {
-            context.printNote(
-                name
-                    + " is unreachable: run 'mosctl forget "
-                    + String.join(" ", names)
-                    + "' there when it returns; it then reruns tasks whose results it had not"
-                    + " collected");
-          }
-        });
+    nodes.forEach((name, node) -> {
+      if (!names.isEmpty() && !names.contains(name) && !ManagedCluster.isUp(node)) {
+        context.printNote(
+            name
+                + " is unreachable: run 'mosctl forget "
+                + String.join(" ", names)
+                + "' there when it returns; it then reruns tasks whose results it had not"
+                + " collected");
+      }
+    });
     return remains;
   }
 

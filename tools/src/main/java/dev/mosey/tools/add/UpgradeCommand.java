@@ -66,16 +66,15 @@ public final class UpgradeCommand {
             "1:a machine failed or was skipped",
             "2:usage error")
         .examples("moskey upgrade", "moskey upgrade ann@pc1")
-        .does(
-            context -> {
-              List<SshDestination> machines =
-                  context.arguments().operands().stream()
-                      .map(host -> destination(context, host))
-                      .toList();
-              try (Installations installations = new Installations(context)) {
-                return new UpgradeCommand(context, installations).run(machines);
-              }
-            });
+        .does(context -> {
+          List<SshDestination> machines =
+              context.arguments().operands().stream()
+                  .map(host -> destination(context, host))
+                  .toList();
+          try (Installations installations = new Installations(context)) {
+            return new UpgradeCommand(context, installations).run(machines);
+          }
+        });
   }
 
   private static SshDestination destination(CommandContext context, String host) {

@@ -242,9 +242,8 @@ public final class CallerKeys {
   /** True if a local multi-user node uses this key. */
   public boolean isMultiUserKey(KeyMaterial key) {
     return Login.of(caller)
-        .filter(
-            credential ->
-                Sha256.hex(key.certificate()).equals(certificateDigest(credential.token())))
+        .filter(credential ->
+            Sha256.hex(key.certificate()).equals(certificateDigest(credential.token())))
         .isPresent();
   }
 

@@ -305,11 +305,10 @@ public final class Client implements AutoCloseable {
   /** True if this client uses local nodes, all of which have announced a restart. */
   public boolean isRestarting() {
     return configuredEndpoints.stream()
-        .allMatch(
-            endpoint ->
-                endpoint.node() != null
-                    && keys.isRestarting(
-                        endpoint.node(), endpointSource == EndpointSource.MULTI_USER_NODE));
+        .allMatch(endpoint ->
+            endpoint.node() != null
+                && keys.isRestarting(
+                    endpoint.node(), endpointSource == EndpointSource.MULTI_USER_NODE));
   }
 
   /**
@@ -328,11 +327,10 @@ public final class Client implements AutoCloseable {
   private synchronized boolean tryLoginAgain() {
     Optional<Pass> credential =
         endpointSource == EndpointSource.MULTI_USER_NODE ? keys.loginAgain() : Optional.empty();
-    credential.ifPresent(
-        newCredential -> {
-          endpoints = List.of(endpointOf(newCredential));
-          currentIndex = 0;
-        });
+    credential.ifPresent(newCredential -> {
+      endpoints = List.of(endpointOf(newCredential));
+      currentIndex = 0;
+    });
     return credential.isPresent();
   }
 

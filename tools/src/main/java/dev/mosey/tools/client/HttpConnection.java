@@ -216,25 +216,23 @@ final class HttpConnection implements AutoCloseable {
 
   /** Pools the connection if the node accepts the completed body, and closes it otherwise. */
   void finishRequestStream() {
-    releaseIf(
-        () -> {
-          Response response = readResponse("POST");
-          return response.isOk() && !"close".equalsIgnoreCase(response.header("connection"));
-        });
+    releaseIf(() -> {
+      Response response = readResponse("POST");
+      return response.isOk() && !"close".equalsIgnoreCase(response.header("connection"));
+    });
   }
 
   /** Reads the end of the exchange in the background, so that the command need not wait. */
   private void releaseIf(Callable<Boolean> endsCleanly) {
-    Thread.startVirtualThread(
-        () -> {
-          try {
-            socket.setSoTimeout(STREAM_END_TIMEOUT_MILLIS);
-            reusable = endsCleanly.call();
-            ConnectionPool.SHARED.release(this, streamToken);
-          } catch (Exception e) {
-            close();
-          }
-        });
+    Thread.startVirtualThread(() -> {
+      try {
+        socket.setSoTimeout(STREAM_END_TIMEOUT_MILLIS);
+        reusable = endsCleanly.call();
+        ConnectionPool.SHARED.release(this, streamToken);
+      } catch (Exception e) {
+        close();
+      }
+    });
   }
 
   private String formatHead(Request request, String token) throws IOException {

@@ -71,7 +71,7 @@ public final class TimeArgument {
       }
       if (isoText.indexOf('-') < 0) {
         LocalDateTime today = date.atTime(LocalTime.parse(isoText));
-        boolean isOtherDay = direction * toInstant(today, zone).compareTo(now) < 0;
+        boolean isOtherDay = direction * Integer.signum(toInstant(today, zone).compareTo(now)) < 0;
         return toInstant(isOtherDay ? today.plusDays(direction) : today, zone);
       }
       return toInstant(

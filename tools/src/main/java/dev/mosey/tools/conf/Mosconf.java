@@ -116,11 +116,10 @@ public final class Mosconf {
     Object parseValue(List<String> inputs, CommandContext context) {
       if (isList()) {
         List<String> items = new ArrayList<>();
-        inputs.forEach(
-            input ->
-                List.of(input.split("[,\\s]+")).stream()
-                    .filter(item -> !item.isEmpty() && !item.equals("-"))
-                    .forEach(items::add));
+        inputs.forEach(input ->
+            List.of(input.split("[,\\s]+")).stream()
+                .filter(item -> !item.isEmpty() && !item.equals("-"))
+                .forEach(items::add));
         return items;
       }
       String text = inputs.getLast().strip();

@@ -50,14 +50,13 @@ final class Prompter {
         return writer.reportUnchanged(currentConfig);
       }
       promptStream.println();
-      changes.forEach(
-          (key, value) ->
-              promptStream.println(
-                  key
-                      + ": "
-                      + textOrNone(currentConfig.text(key))
-                      + " -> "
-                      + textOrNone(formatValue(value))));
+      changes.forEach((key, value) ->
+          promptStream.println(
+              key
+                  + ": "
+                  + textOrNone(currentConfig.text(key))
+                  + " -> "
+                  + textOrNone(formatValue(value))));
       if (!isYes(readAnswer("Save these changes? [Y/n] "))) {
         throw Failure.refused("cancelled: nothing was saved", null);
       }

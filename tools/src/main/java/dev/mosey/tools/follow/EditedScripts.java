@@ -32,11 +32,10 @@ final class EditedScripts {
     return programs(job.json().texts(JobKey.COMMAND))
         .filter(name -> wasModifiedBetween(directory, name, started, job.ended()))
         .findFirst()
-        .map(
-            name ->
-                name
-                    + " was modified while the array ran; its tasks may have run different"
-                    + " versions");
+        .map(name ->
+            name
+                + " was modified while the array ran; its tasks may have run different"
+                + " versions");
   }
 
   /** Other arguments may name outputs, which change anyway. */

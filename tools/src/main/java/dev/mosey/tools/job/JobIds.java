@@ -380,22 +380,19 @@ public final class JobIds {
       String query =
           "?mine=true&order=newest&limit=100&home=" + Pages.encode(HomeMount.home(caller));
       return Stream.of("/jobs", "/history")
-          .flatMap(
-              path ->
-                  context
-                      .client()
-                      .execute(Request.get(path + query + "&scope=cluster"))
-                      .json()
-                      .get("items")
-                      .items()
-                      .stream())
+          .flatMap(path ->
+              context
+                  .client()
+                  .execute(Request.get(path + query + "&scope=cluster"))
+                  .json()
+                  .get("items")
+                  .items()
+                  .stream())
           .map(job -> JobId.parse(job.text(JobKey.JOB)))
           .max(Comparator.comparingLong(JobId::number))
-          .orElseThrow(
-              () ->
-                  Failure.refused(
-                      "cannot find your last job on " + HomeMount.home(caller),
-                      "give the job's ID"))
+          .orElseThrow(() ->
+              Failure.refused(
+                  "cannot find your last job on " + HomeMount.home(caller), "give the job's ID"))
           .toString();
     }
     return context.client().execute(Request.get("/jobs/last")).json().text("id");

@@ -54,10 +54,9 @@ final class DetailRenderer {
           fieldLine(
               "GPU",
               cluster.nodes().stream()
-                  .filter(
-                      node ->
-                          job.isOnHost()
-                              && node.text(NodeKey.NAME).equals(job.json().text(JobKey.HOST)))
+                  .filter(node ->
+                      job.isOnHost()
+                          && node.text(NodeKey.NAME).equals(job.json().text(JobKey.HOST)))
                   .findAny()
                   .map(node -> NodeText.gpus(node, job.gpus()))
                   .orElse(job.gpus())));

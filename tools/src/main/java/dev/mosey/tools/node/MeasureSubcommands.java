@@ -50,21 +50,17 @@ final class MeasureSubcommands {
             .operands(TARGETS)
             .options(FROM)
             .examples("tune measure", "tune measure beta", "tune measure --from beta gamma")
-            .does(
-                context ->
-                    printCosts(
-                        context,
-                        measure(
-                            context,
-                            context.arguments().text(FROM),
-                            context.arguments().operands()))),
+            .does(context ->
+                printCosts(
+                    context,
+                    measure(
+                        context, context.arguments().text(FROM), context.arguments().operands()))),
         CommandContext.command("costs", "Show the known migration costs between nodes")
             .examples("tune costs", "tune costs --json")
-            .does(
-                context -> {
-                  JsonValue page = context.client().execute(Request.get("/links")).json();
-                  return printCosts(context, page);
-                }));
+            .does(context -> {
+              JsonValue page = context.client().execute(Request.get("/links")).json();
+              return printCosts(context, page);
+            }));
   }
 
   static Command<CommandContext> prepTuneCommand() {

@@ -309,12 +309,11 @@ public final class Moskey {
     if (hasDifferentKey(context, fingerprint)) {
       staleKeyHolders.add(context.keys().directory().path().toString());
     }
-    staleKeyHolders.forEach(
-        holder ->
-            context.printNote(
-                holder
-                    + " still has the old key; on that machine, run 'moskey join --replace' with a"
-                    + " new invitation from 'moskey invite'"));
+    staleKeyHolders.forEach(holder ->
+        context.printNote(
+            holder
+                + " still has the old key; on that machine, run 'moskey join --replace' with a"
+                + " new invitation from 'moskey invite'"));
     return 0;
   }
 
@@ -340,12 +339,11 @@ public final class Moskey {
         context
             .keys()
             .login(Duration.ofDays(parseDays(context.arguments().text(DAYS))))
-            .orElseThrow(
-                () ->
-                    Failure.refused(
-                        "cannot issue a personal token: no multi-user node is running on this"
-                            + " machine",
-                        "for a single-user cluster, run 'moskey show --token'"));
+            .orElseThrow(() ->
+                Failure.refused(
+                    "cannot issue a personal token: no multi-user node is running on this"
+                        + " machine",
+                    "for a single-user cluster, run 'moskey show --token'"));
     if (context.format() == OutputFormat.JSON) {
       context.printJson(
           new JsonValue.Members()

@@ -142,18 +142,16 @@ final class NodeSubcommands {
       // Notes go to standard error, so that standard output keeps one line per node.
       nodes.stream()
           .filter(node -> !formatNotes(context, node).isEmpty())
-          .forEach(
-              node ->
-                  context.printNote(node.text(NodeKey.NAME) + ": " + formatNotes(context, node)));
+          .forEach(node ->
+              context.printNote(node.text(NodeKey.NAME) + ": " + formatNotes(context, node)));
     }
     if (isWide) {
       nodes.forEach(node -> printLoadReportAges(context, node));
       for (JsonValue node : nodes) {
         node.get(NodeKey.GPUS)
             .items()
-            .forEach(
-                gpu ->
-                    context.out().println(node.text(NodeKey.NAME) + ": GPU " + NodeText.gpu(gpu)));
+            .forEach(gpu ->
+                context.out().println(node.text(NodeKey.NAME) + ": GPU " + NodeText.gpu(gpu)));
       }
     }
   }

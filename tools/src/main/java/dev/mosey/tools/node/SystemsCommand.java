@@ -40,13 +40,11 @@ final class SystemsCommand {
     named.forEach(node -> context.client().execute(Request.get("/nodes/" + node)).json());
     if (context.arguments().has(CLEAR)) {
       List<String> nodes = named.isEmpty() ? answeringNodes(context) : named;
-      nodes.forEach(
-          node ->
-              context
-                  .client()
-                  .execute(
-                      Request.post("/systems/" + node + "/clear").withExtraTimeout(CLEAR_TIMEOUT))
-                  .json());
+      nodes.forEach(node ->
+          context
+              .client()
+              .execute(Request.post("/systems/" + node + "/clear").withExtraTimeout(CLEAR_TIMEOUT))
+              .json());
     }
     JsonValue all = list(context);
     Predicate<String> isSelected = node -> named.isEmpty() || named.contains(node);

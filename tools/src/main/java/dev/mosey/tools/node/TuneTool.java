@@ -48,11 +48,10 @@ public final class TuneTool {
             "tune -o wide",
             "tune --recommended",
             "tune --set differential=0.3 --set residency=5s")
-        .does(
-            context ->
-                context.arguments().has(SET) || context.arguments().has(RECOMMENDED)
-                    ? set(context)
-                    : show(context));
+        .does(context ->
+            context.arguments().has(SET) || context.arguments().has(RECOMMENDED)
+                ? set(context)
+                : show(context));
   }
 
   private static List<Command<CommandContext>> subcommands() {

@@ -55,13 +55,12 @@ public final class NodeText {
   /** Describes the GPUs with these comma-separated indices, with the node's measurements if any. */
   public static String gpus(JsonValue node, String indices) {
     return Stream.of(indices.split(","))
-        .map(
-            index ->
-                node.get(NodeKey.GPUS).items().stream()
-                    .filter(gpu -> index.equals(gpu.text("index")))
-                    .findAny()
-                    .map(NodeText::gpu)
-                    .orElse(index))
+        .map(index ->
+            node.get(NodeKey.GPUS).items().stream()
+                .filter(gpu -> index.equals(gpu.text("index")))
+                .findAny()
+                .map(NodeText::gpu)
+                .orElse(index))
         .collect(Collectors.joining("; "));
   }
 

@@ -240,13 +240,12 @@ final class HistoryCommand {
     Table table = new Table();
     keys.forEach(key -> table.column(key.toUpperCase(Locale.ROOT)));
     table.numericColumn("JOBS").numericColumn("TASKS").numericColumn("FAILED").numericColumn("CPU");
-    totalsByGroup.forEach(
-        (values, total) -> {
-          List<String> cells = new ArrayList<>(values);
-          COUNT_FIELDS.forEach(field -> cells.add(Long.toString((long) total.number(field))));
-          cells.add(Units.formatDuration(total.number("cpu_seconds")));
-          table.row(cells);
-        });
+    totalsByGroup.forEach((values, total) -> {
+      List<String> cells = new ArrayList<>(values);
+      COUNT_FIELDS.forEach(field -> cells.add(Long.toString((long) total.number(field))));
+      cells.add(Units.formatDuration(total.number("cpu_seconds")));
+      table.row(cells);
+    });
     return table;
   }
 

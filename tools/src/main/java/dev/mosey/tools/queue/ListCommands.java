@@ -199,14 +199,12 @@ final class ListCommands {
                 item -> !arguments.has(USER) || arguments.text(USER).equals(item.text(JobKey.USER)))
             .filter(
                 item -> !arguments.has(HOME) || arguments.text(HOME).equals(item.text(JobKey.HOME)))
-            .filter(
-                item ->
-                    states.isEmpty()
-                        || states.stream()
-                            .anyMatch(
-                                state ->
-                                    state.equals(item.text(JobKey.STATE))
-                                        || new JobText(item).count(state) > 0))
+            .filter(item ->
+                states.isEmpty()
+                    || states.stream()
+                        .anyMatch(state ->
+                            state.equals(item.text(JobKey.STATE))
+                                || new JobText(item).count(state) > 0))
             .limit(limit)
             .toList());
   }

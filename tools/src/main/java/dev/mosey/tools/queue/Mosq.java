@@ -149,11 +149,10 @@ public final class Mosq {
         .operands(Operand.any("ID", Values.ID, "Jobs to show in detail, as 'mosq show' does."))
         .options(JobIds.BY_NAME)
         .examples("mosq status", "mosq status alpha.17")
-        .does(
-            context ->
-                context.arguments().operands().isEmpty()
-                    ? StatusCommand.run(context)
-                    : ShowCommand.show(context));
+        .does(context ->
+            context.arguments().operands().isEmpty()
+                ? StatusCommand.run(context)
+                : ShowCommand.show(context));
   }
 
   private static Command<CommandContext> list(String name, String summary) {

@@ -91,11 +91,10 @@ public final class AttachedRun {
     session.setStartListener(onStarted);
     sessionFuture.complete(session);
     AttachedSession.ProgramExit exit =
-        session.runUntilExit(
-            () -> {
-              onPending.run();
-              Mosrun.printPendingReason(context, id, session, /* queued= */ true);
-            });
+        session.runUntilExit(() -> {
+          onPending.run();
+          Mosrun.printPendingReason(context, id, session, /* queued= */ true);
+        });
     // A step reports its tasks' signals as 128+N, so only the caller's own signal is raised again.
     context.caller().signals().setFatalSignal(session.callerSignal());
     return Mosrun.exitStatus(context, id, exit);

@@ -307,12 +307,11 @@ final class AttachedSession {
   /** Exits if the program's host stays silent after a terminating signal. */
   private void exitUnlessHostAnswers(int signalNumber) {
     long frameCount = hostFrameCount.get();
-    AFTER_SIGNAL_TIMEOUT.execute(
-        () -> {
-          if (hostFrameCount.get() == frameCount && !isReaderBusy) {
-            abandon(signalNumber);
-          }
-        });
+    AFTER_SIGNAL_TIMEOUT.execute(() -> {
+      if (hostFrameCount.get() == frameCount && !isReaderBusy) {
+        abandon(signalNumber);
+      }
+    });
   }
 
   private void abandon(int signalNumber) {

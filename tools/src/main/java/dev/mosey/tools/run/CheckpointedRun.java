@@ -200,21 +200,20 @@ final class CheckpointedRun {
     context
         .caller()
         .signals()
-        .listen(
-            signal -> {
-              if (signal == Signals.TSTP) {
-                context.caller().signals().stop();
-              } else if (signal == Signals.PIPE) {
-                pendingSignal.compareAndSet(0, signal);
-              } else if (signal == Signals.KILL) {
-                // The job is meant to survive failures, and 'mosrun -R' can follow it again.
-                context.caller().signals().dieBy(signal);
-              } else if (Signals.isTerminating(signal)
-                  && pendingSignal.getAndSet(signal) != 0
-                  && signal == Signals.INT) {
-                context.caller().signals().dieBy(signal);
-              }
-            });
+        .listen(signal -> {
+          if (signal == Signals.TSTP) {
+            context.caller().signals().stop();
+          } else if (signal == Signals.PIPE) {
+            pendingSignal.compareAndSet(0, signal);
+          } else if (signal == Signals.KILL) {
+            // The job is meant to survive failures, and 'mosrun -R' can follow it again.
+            context.caller().signals().dieBy(signal);
+          } else if (Signals.isTerminating(signal)
+              && pendingSignal.getAndSet(signal) != 0
+              && signal == Signals.INT) {
+            context.caller().signals().dieBy(signal);
+          }
+        });
   }
 
   private Response migrate(String id, String target, boolean waits) {

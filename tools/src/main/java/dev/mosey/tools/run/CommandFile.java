@@ -61,14 +61,13 @@ final class CommandFile {
           Executors.newFixedThreadPool(
               Math.clamp(lines.size(), 1, parallelism), Thread.ofPlatform().daemon().factory());
       for (String line : lines) {
-        pool.execute(
-            () -> {
-              if (stopped || !tryRun(line)) {
-                failedCount.incrementAndGet();
-                failedLines.println(line);
-                failedLines.flush();
-              }
-            });
+        pool.execute(() -> {
+          if (stopped || !tryRun(line)) {
+            failedCount.incrementAndGet();
+            failedLines.println(line);
+            failedLines.flush();
+          }
+        });
       }
       pool.shutdown();
       pool.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);

@@ -314,26 +314,24 @@ public final class Mosrun {
     context
         .caller()
         .signals()
-        .listen(
-            signal -> {
-              if (!sessionFuture.isDone() && Signals.isTerminating(signal)) {
-                Runnable giveUp =
-                    () -> {
-                      if (!sessionFuture.isDone()) {
-                        context.caller().signals().dieBy(signal);
-                      }
-                    };
-                if (earlySignalCount.incrementAndGet() > 1 && signal == Signals.INT) {
-                  giveUp.run();
-                }
-                AttachedSession.AFTER_SIGNAL_TIMEOUT.execute(giveUp);
-              }
-              // Dependents of one future would run in reverse order.
-              synchronized (delivered) {
-                delivered.set(
-                    delivered.get().thenApply(session -> forward(context, signal, session)));
-              }
-            });
+        .listen(signal -> {
+          if (!sessionFuture.isDone() && Signals.isTerminating(signal)) {
+            Runnable giveUp =
+                () -> {
+                  if (!sessionFuture.isDone()) {
+                    context.caller().signals().dieBy(signal);
+                  }
+                };
+            if (earlySignalCount.incrementAndGet() > 1 && signal == Signals.INT) {
+              giveUp.run();
+            }
+            AttachedSession.AFTER_SIGNAL_TIMEOUT.execute(giveUp);
+          }
+          // Dependents of one future would run in reverse order.
+          synchronized (delivered) {
+            delivered.set(delivered.get().thenApply(session -> forward(context, signal, session)));
+          }
+        });
     return sessionFuture;
   }
 

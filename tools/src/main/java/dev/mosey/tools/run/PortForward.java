@@ -105,16 +105,15 @@ final class PortForward implements AutoCloseable {
   }
 
   void start(String id) {
-    threads.execute(
-        () -> {
-          try {
-            serve(id, awaitListener(id));
-          } catch (IOException | Failure e) {
-            note("cannot forward a port of " + id + ": " + e.getMessage());
-          } catch (InterruptedException closed) {
-            Thread.currentThread().interrupt();
-          }
-        });
+    threads.execute(() -> {
+      try {
+        serve(id, awaitListener(id));
+      } catch (IOException | Failure e) {
+        note("cannot forward a port of " + id + ": " + e.getMessage());
+      } catch (InterruptedException closed) {
+        Thread.currentThread().interrupt();
+      }
+    });
   }
 
   private JsonValue awaitListener(String id) throws InterruptedException {
@@ -170,11 +169,9 @@ final class PortForward implements AutoCloseable {
     return TcpSocket.read(TcpSocket.TABLES).stream()
         .filter(socket -> socket.inode() == (long) listener.number("inode"))
         .map(TcpSocket::local)
-        .anyMatch(
-            local ->
-                local.getPort() == listener.number("port")
-                    && (local.getAddress().isAnyLocalAddress()
-                        || local.getAddress().equals(LOOPBACK)));
+        .anyMatch(local ->
+            local.getPort() == listener.number("port")
+                && (local.getAddress().isAnyLocalAddress() || local.getAddress().equals(LOOPBACK)));
   }
 
   private ServerSocket bind(int port) throws IOException {

@@ -97,11 +97,10 @@ public final class JoinCommands {
         requestedHost != null
             ? requestedHost
             : detectExternalAddress()
-                .orElseThrow(
-                    () ->
-                        Failure.refused(
-                            "this machine has no address that other machines can reach",
-                            "connect to a network, or give an address with --host ADDR"));
+                .orElseThrow(() ->
+                    Failure.refused(
+                        "this machine has no address that other machines can reach",
+                        "connect to a network, or give an address with --host ADDR"));
     String names = String.join(", ", loopbackNodes.stream().map(RunNote::name).toList());
     boolean isSingleNode = loopbackNodes.size() == 1;
     context.printNote(
@@ -306,10 +305,8 @@ public final class JoinCommands {
       nodes.put(newOptions);
       nodes
           .all()
-          .forEach(
-              options ->
-                  nodes.put(
-                      options.withSeedReplaced(savedOptions.address(), newOptions.address())));
+          .forEach(options ->
+              nodes.put(options.withSeedReplaced(savedOptions.address(), newOptions.address())));
       nodes.write();
       while (previousVersion.equals(daemons.runFileVersion(daemonInfo.name()))
           || daemons.runFileVersion(daemonInfo.name()).isEmpty()) {

@@ -99,12 +99,11 @@ public final class LocalNodeSettings {
       Map<String, List<String>> options = groupByOption(extraArguments);
       options.putAll(groupByOption(arguments));
       List<String> mergedArguments = new ArrayList<>();
-      options.forEach(
-          (option, optionArguments) -> {
-            if (!optionArguments.equals(List.of(option + "="))) {
-              mergedArguments.addAll(optionArguments);
-            }
-          });
+      options.forEach((option, optionArguments) -> {
+        if (!optionArguments.equals(List.of(option + "="))) {
+          mergedArguments.addAll(optionArguments);
+        }
+      });
       return new StartOptions(name, host, isHostExplicit, port, httpPort, seeds, mergedArguments);
     }
 

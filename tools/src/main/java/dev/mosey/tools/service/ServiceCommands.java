@@ -156,12 +156,11 @@ final class ServiceCommands {
    * starts.
    */
   private void revertOptions(Map<String, LocalNodeSettings.StartOptions> previousOptions) {
-    previousOptions.forEach(
-        (name, options) -> {
-          if (findDaemon(name) == null) {
-            nodes.restore(name, options);
-          }
-        });
+    previousOptions.forEach((name, options) -> {
+      if (findDaemon(name) == null) {
+        nodes.restore(name, options);
+      }
+    });
     nodes.write();
   }
 

@@ -100,9 +100,8 @@ final class SystemServiceCommands {
                   .put(
                       "items",
                       names.stream()
-                          .map(
-                              name ->
-                                  new JsonValue.Members().put("name", name).put("state", "down"))
+                          .map(name ->
+                              new JsonValue.Members().put("name", name).put("state", "down"))
                           .toList()));
       case QUIET -> names.forEach(context.out()::println);
       case TABLE, WIDE -> context.out().println("the mosd service has stopped");

@@ -40,28 +40,26 @@ final class Associations {
     shares.put(UserDirectory.currentUser(context.caller()), JsonValue.Literal.NULL);
     page.get("items").items().forEach(share -> shares.put(share.text("user"), share));
     List<Map<String, String>> rows = new ArrayList<>();
-    shares.forEach(
-        (user, share) -> {
-          Map<String, String> row =
-              new HashMap<>(
-                  Map.of(
-                      "Cluster", SlurmText.CLUSTER, "User", user, "RawShares", "1", "Share", "1"));
-          double count = shares.size();
-          double usage = usage(share);
-          row.put("NormShares", fraction(1 / count));
-          row.put("RawUsage", Long.toString((long) share.number("used_seconds")));
-          row.put("NormUsage", fraction(usage));
-          row.put("EffectvUsage", fraction(usage));
-          // As in Slurm's Fair Tree algorithm, the factor is the user's rank; the lightest user has
-          // 1.
-          row.put(
-              "FairShare",
-              fraction(
-                  shares.values().stream().filter(other -> usage(other) >= usage).count() / count));
-          row.put("LevelFS", usage == 0 ? "inf" : fraction(1 / count / usage));
-          addLimits(share.get("limits"), row);
-          rows.add(row);
-        });
+    shares.forEach((user, share) -> {
+      Map<String, String> row =
+          new HashMap<>(
+              Map.of("Cluster", SlurmText.CLUSTER, "User", user, "RawShares", "1", "Share", "1"));
+      double count = shares.size();
+      double usage = usage(share);
+      row.put("NormShares", fraction(1 / count));
+      row.put("RawUsage", Long.toString((long) share.number("used_seconds")));
+      row.put("NormUsage", fraction(usage));
+      row.put("EffectvUsage", fraction(usage));
+      // As in Slurm's Fair Tree algorithm, the factor is the user's rank; the lightest user has
+      // 1.
+      row.put(
+          "FairShare",
+          fraction(
+              shares.values().stream().filter(other -> usage(other) >= usage).count() / count));
+      row.put("LevelFS", usage == 0 ? "inf" : fraction(1 / count / usage));
+      addLimits(share.get("limits"), row);
+      rows.add(row);
+    });
     return rows;
   }
 

@@ -218,13 +218,12 @@ public final class Sacct {
     print(
         lookup.find(batchSteps),
         row ->
-            table.printRow(
-                field ->
-                    switch (field) {
-                      case "JobID", "JobIDRaw" -> fields.format(row, field) + ".batch";
-                      case "JobName" -> "batch";
-                      default -> fields.format(row, field);
-                    }));
+            table.printRow(field ->
+                switch (field) {
+                  case "JobID", "JobIDRaw" -> fields.format(row, field) + ".batch";
+                  case "JobName" -> "batch";
+                  default -> fields.format(row, field);
+                }));
     lookup.noteIdleHomes();
     lookup.requireComplete();
   }

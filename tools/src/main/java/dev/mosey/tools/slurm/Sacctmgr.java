@@ -119,9 +119,8 @@ public final class Sacctmgr {
     AccountingTable table = new AccountingTable(context.out(), values, CATALOG, format);
     List<Map<String, String>> rows =
         new ArrayList<>(rows(context, withAssociations ? "associations" : entity));
-    conditions.forEach(
-        (field, names) ->
-            rows.removeIf(row -> row.containsKey(field) && !names.contains(row.get(field))));
+    conditions.forEach((field, names) ->
+        rows.removeIf(row -> row.containsKey(field) && !names.contains(row.get(field))));
     table.printHeader();
     rows.forEach(table::printUnlessBlank);
     return 0;

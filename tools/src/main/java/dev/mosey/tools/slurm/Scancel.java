@@ -174,11 +174,10 @@ public final class Scancel {
       applyFilters(lookup.list(criteria, /* since= */ null), /* step= */ null);
     } else if (hasFilter || values.has("interactive")) {
       Map<String, List<JobReference>> referencesByStep = new LinkedHashMap<>();
-      references.forEach(
-          reference ->
-              referencesByStep
-                  .computeIfAbsent(reference.step(), step -> new ArrayList<>())
-                  .add(reference));
+      references.forEach(reference ->
+          referencesByStep
+              .computeIfAbsent(reference.step(), step -> new ArrayList<>())
+              .add(reference));
       referencesByStep.forEach((step, group) -> applyFilters(find(group), step));
     } else {
       references.forEach(reference -> act(reference, reference.step()));

@@ -121,27 +121,23 @@ public final class Sinfo {
     partitions
         .filter(listsAll ? null : values.text("partition"))
         .nodes()
-        .forEach(
-            (partition, members) -> {
-              List<SlurmNode> nodes = SlurmNode.sorted(members).stream().filter(filter).toList();
-              if (nodes.isEmpty() && showsPartition && !values.has("Node")) {
-                rows.put(List.of(partition), new NodeFields.Row(partition, nodes));
-              }
-              for (SlurmNode node : nodes) {
-                List<String> key = new ArrayList<>(List.of(values.has("Node") ? node.name() : ""));
-                keyFields.forEach(
-                    field ->
-                        key.add(
-                            fields.format(new NodeFields.Row(partition, List.of(node)), field)));
-                List<SlurmNode> group =
-                    rows.computeIfAbsent(
-                            key, unused -> new NodeFields.Row(partition, new ArrayList<>()))
-                        .nodes();
-                if (!group.contains(node)) {
-                  group.add(node);
-                }
-              }
-            });
+        .forEach((partition, members) -> {
+          List<SlurmNode> nodes = SlurmNode.sorted(members).stream().filter(filter).toList();
+          if (nodes.isEmpty() && showsPartition && !values.has("Node")) {
+            rows.put(List.of(partition), new NodeFields.Row(partition, nodes));
+          }
+          for (SlurmNode node : nodes) {
+            List<String> key = new ArrayList<>(List.of(values.has("Node") ? node.name() : ""));
+            keyFields.forEach(field ->
+                key.add(fields.format(new NodeFields.Row(partition, List.of(node)), field)));
+            List<SlurmNode> group =
+                rows.computeIfAbsent(key, _ -> new NodeFields.Row(partition, new ArrayList<>()))
+                    .nodes();
+            if (!group.contains(node)) {
+              group.add(node);
+            }
+          }
+        });
     ClusterOptions.printHeader(context, values, format);
     for (NodeFields.Row row : order.sort(rows.values(), fields::sortKey)) {
       context.out().println(format.line(field -> fields.format(row, field)));

@@ -205,11 +205,10 @@ public final class Squeue {
     }
     List<JobLookup.Match> matches =
         lookup.find(references).stream()
-            .filter(
-                match ->
-                    match.job().ended() == null
-                        || !match.job().state().isTerminal()
-                        || match.job().ended().isAfter(since))
+            .filter(match ->
+                match.job().ended() == null
+                    || !match.job().state().isTerminal()
+                    || match.job().ended().isAfter(since))
             .toList();
     // Slurm reports an unknown ID only if it is the only one, and Parsl relies on that.
     if (matches.isEmpty() && references.size() == 1) {

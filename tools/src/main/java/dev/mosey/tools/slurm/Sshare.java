@@ -82,10 +82,9 @@ public final class Sshare {
     table.printHeader();
     rows.stream()
         .filter(row -> values.has("all") || users.contains(row.get("User")))
-        .filter(
-            row ->
-                !values.has("accounts")
-                    || values.list("accounts").contains(row.getOrDefault("Account", "")))
+        .filter(row ->
+            !values.has("accounts")
+                || values.list("accounts").contains(row.getOrDefault("Account", "")))
         .forEach(table::printUnlessBlank);
     return 0;
   }

@@ -23,16 +23,13 @@ record ListFile(Path file, int size) {
       context.deleteOnClose(file);
       int[] size = {0};
       try (BufferedWriter writer = Files.newBufferedWriter(file)) {
-        entries.read(
-            entry -> {
-              try {
-                writer
-                    .append(size[0]++ == 0 ? '[' : ',')
-                    .append(new JsonValue.Text(entry).toString());
-              } catch (IOException e) {
-                throw new UncheckedIOException(e);
-              }
-            });
+        entries.read(entry -> {
+          try {
+            writer.append(size[0]++ == 0 ? '[' : ',').append(new JsonValue.Text(entry).toString());
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
         writer.append(']');
       }
       return new ListFile(file, size[0]);

@@ -81,16 +81,15 @@ final class SbatchHeader {
 
   /** A script that also has #SBATCH lines is assumed to repeat its requests there. */
   private void reportForeignLines(CommandContext context) {
-    foreignLines.forEach(
-        (lineNumber, line) -> {
-          if (isEmpty() && FOREIGN_REQUEST.matcher(line).matches()) {
-            throw locator.apply(
-                lineNumber,
-                Failure.usage(
-                    "#PBS and #BSUB options are not supported",
-                    "rewrite them as #SBATCH lines, or add --ignore-pbs"));
-          }
-        });
+    foreignLines.forEach((lineNumber, line) -> {
+      if (isEmpty() && FOREIGN_REQUEST.matcher(line).matches()) {
+        throw locator.apply(
+            lineNumber,
+            Failure.usage(
+                "#PBS and #BSUB options are not supported",
+                "rewrite them as #SBATCH lines, or add --ignore-pbs"));
+      }
+    });
     context.printNote("ignoring the script's #PBS and #BSUB lines");
   }
 
@@ -124,7 +123,7 @@ final class SbatchHeader {
 
   private static boolean failsAlike(List<String> words, Failure failure, CommandContext context) {
     try {
-      BatchRequest unused = new BatchRequest(SbatchOptions.TABLE.parse(words), context);
+      var _ = new BatchRequest(SbatchOptions.TABLE.parse(words), context);
       return false;
     } catch (Failure other) {
       return other.getMessage().equals(failure.getMessage());

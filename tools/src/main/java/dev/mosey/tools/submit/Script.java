@@ -238,26 +238,24 @@ final class Script {
     slurmRequest
         .fields()
         .entries()
-        .forEach(
-            (name, value) -> {
-              if (LIST_FIELDS.containsKey(name)) {
-                if (!context.arguments().has(LIST_FIELDS.get(name))) {
-                  body.put(
-                      name,
-                      Stream.concat(value.items().stream(), body.get(name).items().stream())
-                          .toList());
-                }
-              } else if (name.equals("resources")) {
-                Map<String, JsonValue> amounts = new LinkedHashMap<>(value.members());
-                amounts.keySet().removeIf(resource -> replacesNeeds && !resource.equals("cores"));
-                amounts.putAll(body.get(name).members());
-                body.put(name, amounts);
-              } else if (name.equals("options")) {
-                body.put(name, mergeNodeOptions(value, body.get(name)));
-              } else if (!name.equals("gpu_type") || !replacesNeeds) {
-                body.entries().putIfAbsent(name, value);
-              }
-            });
+        .forEach((name, value) -> {
+          if (LIST_FIELDS.containsKey(name)) {
+            if (!context.arguments().has(LIST_FIELDS.get(name))) {
+              body.put(
+                  name,
+                  Stream.concat(value.items().stream(), body.get(name).items().stream()).toList());
+            }
+          } else if (name.equals("resources")) {
+            Map<String, JsonValue> amounts = new LinkedHashMap<>(value.members());
+            amounts.keySet().removeIf(resource -> replacesNeeds && !resource.equals("cores"));
+            amounts.putAll(body.get(name).members());
+            body.put(name, amounts);
+          } else if (name.equals("options")) {
+            body.put(name, mergeNodeOptions(value, body.get(name)));
+          } else if (!name.equals("gpu_type") || !replacesNeeds) {
+            body.entries().putIfAbsent(name, value);
+          }
+        });
     removeEnclosingJob(body.get("env").members());
   }
 
@@ -347,24 +345,22 @@ final class Script {
       directive
           .options()
           .values()
-          .forEach(
-              (option, values) ->
-                  merged.computeIfAbsent(option, key -> new ArrayList<>()).addAll(values));
+          .forEach((option, values) ->
+              merged.computeIfAbsent(option, key -> new ArrayList<>()).addAll(values));
     }
     context
         .arguments()
         .values()
-        .forEach(
-            (option, values) -> {
-              boolean defersToScript = option.equals(SubmitOptions.MOVE) && values.contains("auto");
-              if (option.equals(SubmitOptions.ENV)) {
-                merged
-                    .computeIfAbsent(option, key -> new ArrayList<>())
-                    .addAll(values); // overridden per variable
-              } else if (!defersToScript || !merged.containsKey(option)) {
-                merged.put(option, values);
-              }
-            });
+        .forEach((option, values) -> {
+          boolean defersToScript = option.equals(SubmitOptions.MOVE) && values.contains("auto");
+          if (option.equals(SubmitOptions.ENV)) {
+            merged
+                .computeIfAbsent(option, key -> new ArrayList<>())
+                .addAll(values); // overridden per variable
+          } else if (!defersToScript || !merged.containsKey(option)) {
+            merged.put(option, values);
+          }
+        });
     List<String> command = new ArrayList<>(List.of(name()));
     command.addAll(context.arguments().operands());
     return new Parsed<>(context.arguments().tool(), context.arguments().command(), merged, command);
@@ -393,7 +389,7 @@ final class Script {
                 mergedContext.arguments().operands());
         try (CommandContext directiveContext =
             new CommandContext(directiveArguments, mergedContext.caller())) {
-          T unused = action.apply(directiveContext);
+          var _ = action.apply(directiveContext);
         } catch (Failure directiveFailure) {
           if (failure.getMessage().equals(directiveFailure.getMessage())) {
             throw withLocation(directive.lineNumber(), failure);
@@ -414,10 +410,9 @@ final class Script {
     boolean isResized =
         Stream.of(
                 SubmitOptions.NODES, SubmitOptions.CORES, SubmitOptions.MEMORY, SubmitOptions.NEED)
-            .anyMatch(
-                option ->
-                    context.arguments().has(option)
-                        || directives.stream().anyMatch(line -> line.options().has(option)));
+            .anyMatch(option ->
+                context.arguments().has(option)
+                    || directives.stream().anyMatch(line -> line.options().has(option)));
     if (isResized
         && (own.has(NodeRequest.NODES) || !header.text(NodeRequest.NODES).startsWith("1-"))) {
       throw Failure.usage(

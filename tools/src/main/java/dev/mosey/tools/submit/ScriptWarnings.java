@@ -68,10 +68,9 @@ final class ScriptWarnings {
         .map(DIRECTIVE::matcher)
         .filter(Matcher::matches)
         .findFirst()
-        .ifPresent(
-            line ->
-                warner.accept(
-                    "ignoring the " + line.group(1) + " lines of '" + name + "'",
-                    "to apply them: mosq submit --script " + name));
+        .ifPresent(line ->
+            warner.accept(
+                "ignoring the " + line.group(1) + " lines of '" + name + "'",
+                "to apply them: mosq submit --script " + name));
   }
 }

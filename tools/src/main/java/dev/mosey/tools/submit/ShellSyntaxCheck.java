@@ -53,11 +53,10 @@ public final class ShellSyntaxCheck {
         .takeWhile(word -> !word.startsWith("::::"))
         .filter(EXTRA_DESCRIPTOR.asMatchPredicate())
         .findFirst()
-        .ifPresent(
-            word ->
-                warn(
-                    "the program cannot open " + word + ": it gets only stdin, stdout and stderr",
-                    "use a file, or put <(...) inside the command: bash -c 'diff <(...) <(...)'"));
+        .ifPresent(word ->
+            warn(
+                "the program cannot open " + word + ": it gets only stdin, stdout and stderr",
+                "use a file, or put <(...) inside the command: bash -c 'diff <(...) <(...)'"));
   }
 
   private void checkScript(List<String> command) {

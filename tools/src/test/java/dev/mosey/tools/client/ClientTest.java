@@ -99,13 +99,12 @@ class ClientTest {
               Endpoint.parse("https://127.0.0.1:" + server.getLocalPort(), /* node= */ null),
               context.getSocketFactory());
       FutureTask<Response> exchange =
-          new FutureTask<>(
-              () -> {
-                try (connection) {
-                  return connection.exchange(
-                      Request.get("/tunes"), /* token= */ null, Duration.ofHours(1));
-                }
-              });
+          new FutureTask<>(() -> {
+            try (connection) {
+              return connection.exchange(
+                  Request.get("/tunes"), /* token= */ null, Duration.ofHours(1));
+            }
+          });
       Thread.ofPlatform().start(exchange);
       try (Socket node = server.accept()) {
         node.getOutputStream()
@@ -190,16 +189,15 @@ class ClientTest {
     try (ServerSocket plainServer = new ServerSocket()) {
       plainServer.bind(loopback());
       Thread.ofVirtual()
-          .start(
-              () -> {
-                try (Socket socket = plainServer.accept()) {
-                  byte[] badRequest = "HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(US_ASCII);
-                  socket.getOutputStream().write(badRequest);
-                  socket.getInputStream().readAllBytes();
-                } catch (IOException e) {
-                  // The client has disconnected.
-                }
-              });
+          .start(() -> {
+            try (Socket socket = plainServer.accept()) {
+              byte[] badRequest = "HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(US_ASCII);
+              socket.getOutputStream().write(badRequest);
+              socket.getInputStream().readAllBytes();
+            } catch (IOException e) {
+              // The client has disconnected.
+            }
+          });
       String url = "https://127.0.0.1:" + plainServer.getLocalPort();
       assertThat(new CliRunner(directory).withEnv("MOSEY_NODE", url).run("tune").err())
           .contains(": TLS handshake failed)\n")

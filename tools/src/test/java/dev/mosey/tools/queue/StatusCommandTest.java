@@ -108,13 +108,8 @@ class StatusCommandTest extends ToolTestBase {
     for (int hostCount : List.of(5, 6)) {
       String items =
           IntStream.rangeClosed(1, hostCount)
-              .mapToObj(
-                  index ->
-                      "{\"id\":\"a."
-                          + index
-                          + "\",\"state\":\"running\",\"host\":\"h"
-                          + index
-                          + "\"}")
+              .mapToObj(index ->
+                  "{\"id\":\"a." + index + "\",\"state\":\"running\",\"host\":\"h" + index + "\"}")
               .collect(Collectors.joining(","));
       node.on("GET /jobs?mine=true&scope=cluster&limit=500", "{\"items\":[" + items + "]}");
     }

@@ -45,12 +45,11 @@ class RunRequestTest extends ToolTestBase {
         .isEqualTo(request.get("cwd").equals(defaultRequest.get("cwd")));
     request
         .members()
-        .forEach(
-            (name, value) -> {
-              if (!name.equals("env") && !value.equals(defaultRequest.get(name))) {
-                difference.put(name, value);
-              }
-            });
+        .forEach((name, value) -> {
+          if (!name.equals("env") && !value.equals(defaultRequest.get(name))) {
+            difference.put(name, value);
+          }
+        });
     return difference.toString();
   }
 

@@ -262,16 +262,15 @@ class FrontTest {
     ServerSocketChannel listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
     listener.bind(UnixDomainSocketAddress.of(path));
     Thread.ofVirtual()
-        .start(
-            () -> {
-              try (listener;
-                  SocketChannel front = listener.accept()) {
-                front.read(ByteBuffer.allocate(1 << 20));
-                front.write(ByteBuffer.wrap(frame));
-              } catch (IOException e) {
-                throw new java.io.UncheckedIOException(e);
-              }
-            });
+        .start(() -> {
+          try (listener;
+              SocketChannel front = listener.accept()) {
+            front.read(ByteBuffer.allocate(1 << 20));
+            front.write(ByteBuffer.wrap(frame));
+          } catch (IOException e) {
+            throw new java.io.UncheckedIOException(e);
+          }
+        });
   }
 
   @Test

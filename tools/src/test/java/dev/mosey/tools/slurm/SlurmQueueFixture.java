@@ -100,10 +100,9 @@ abstract class SlurmQueueFixture extends ToolTestBase {
   String posts() {
     return node.requests().stream()
         .filter(request -> request.line().startsWith("POST"))
-        .map(
-            request ->
-                request.line().replaceFirst("POST /\\w+/", "")
-                    + request.body().replace("\"", "").replace("{}", ""))
+        .map(request ->
+            request.line().replaceFirst("POST /\\w+/", "")
+                + request.body().replace("\"", "").replace("{}", ""))
         .collect(Collectors.joining(" "));
   }
 }

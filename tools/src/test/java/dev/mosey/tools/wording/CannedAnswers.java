@@ -99,12 +99,11 @@ final class CannedAnswers {
   private String resolveReferences(String json) {
     return REFERENCE
         .matcher(json)
-        .replaceAll(
-            reference -> {
-              JsonValue value = entries.get(reference.group(1));
-              assertThat(value).as("definition of %s", reference.group(1)).isNotNull();
-              return Matcher.quoteReplacement(value.toString());
-            });
+        .replaceAll(reference -> {
+          JsonValue value = entries.get(reference.group(1));
+          assertThat(value).as("definition of %s", reference.group(1)).isNotNull();
+          return Matcher.quoteReplacement(value.toString());
+        });
   }
 
   /** Returns the requests that the node received and that have no answer, or an ambiguous one. */

@@ -31,12 +31,11 @@ final class ShiftedClock {
     Duration offset = Duration.between(TRANSCRIPT_TIME, start);
     return RESPONSE_TIMESTAMP
         .matcher(json)
-        .replaceAll(
-            match -> {
-              String shifted = Instant.parse(match.group()).plus(offset).toString();
-              originals.put(shifted.substring(0, match.group(1).length()), match.group(1));
-              return shifted;
-            });
+        .replaceAll(match -> {
+          String shifted = Instant.parse(match.group()).plus(offset).toString();
+          originals.put(shifted.substring(0, match.group(1).length()), match.group(1));
+          return shifted;
+        });
   }
 
   /**

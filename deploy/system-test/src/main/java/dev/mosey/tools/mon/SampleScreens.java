@@ -52,10 +52,8 @@ public final class SampleScreens {
     views.put("sorted tasks", list);
     views.put("filtered tasks", list.with(list.currentFrame().withFilter("crunch")));
     Map<String, Supplier<String>> screens = new LinkedHashMap<>();
-    views.forEach(
-        (name, view) ->
-            screens.put(
-                name, () -> ScreenRenderer.render(cluster, view, null, now, 200, 50).text()));
+    views.forEach((name, view) ->
+        screens.put(name, () -> ScreenRenderer.render(cluster, view, null, now, 200, 50).text()));
     return screens;
   }
 

@@ -43,9 +43,8 @@ record Comparison(
         "differences: %d unexplained, %d explained, %d also between direct runs"
             .formatted(unexplained.size(), explained.size(), unstable.size()));
     unexplained.forEach(difference -> lines.add("  unexplained: " + difference));
-    explained.forEach(
-        (difference, entry) ->
-            lines.add("  explained: %s (%s)".formatted(difference, entry.explanation())));
+    explained.forEach((difference, entry) ->
+        lines.add("  explained: %s (%s)".formatted(difference, entry.explanation())));
     unstable.forEach(difference -> lines.add("  unstable: " + difference));
     return String.join("\n", lines);
   }

@@ -104,34 +104,32 @@ public final class ConfigSection {
     }
     Set<String> knownKeys = defaults.getObject(fullPath(fallbackKey)).keySet();
     Map<String, ConfigSection> sections = new TreeMap<>();
-    entries.forEach(
-        (name, value) -> {
-          String location = ConfigProblems.describeOrigin(value.origin()) + ": ";
-          String subsectionPath = fullPath(key) + "." + ConfigUtil.joinPath(name);
-          if (!(value instanceof ConfigObject subsection)) {
-            problems.addError(
-                location + subsectionPath + " is a section and cannot be set to a value",
-                "write " + subsectionPath + " { ... }");
-          } else if (!knownKeys.containsAll(subsection.keySet())) {
-            problems.addError(
-                location
-                    + subsectionPath
-                    + " contains an unknown setting: expected one of "
-                    + String.join(", ", sorted(knownKeys)),
-                "write " + fullPath(key) + ".NAME { ... }, and quote NAME if it contains dots");
-          } else {
-            sections.put(
-                name,
-                new ConfigSection(
-                    subsectionPath,
-                    fullPath(fallbackKey),
-                    config.withFallback(
-                        config.getValue(fullPath(fallbackKey)).atPath(subsectionPath)),
-                    defaults.withFallback(
-                        defaults.getValue(fullPath(fallbackKey)).atPath(subsectionPath)),
-                    problems));
-          }
-        });
+    entries.forEach((name, value) -> {
+      String location = ConfigProblems.describeOrigin(value.origin()) + ": ";
+      String subsectionPath = fullPath(key) + "." + ConfigUtil.joinPath(name);
+      if (!(value instanceof ConfigObject subsection)) {
+        problems.addError(
+            location + subsectionPath + " is a section and cannot be set to a value",
+            "write " + subsectionPath + " { ... }");
+      } else if (!knownKeys.containsAll(subsection.keySet())) {
+        problems.addError(
+            location
+                + subsectionPath
+                + " contains an unknown setting: expected one of "
+                + String.join(", ", sorted(knownKeys)),
+            "write " + fullPath(key) + ".NAME { ... }, and quote NAME if it contains dots");
+      } else {
+        sections.put(
+            name,
+            new ConfigSection(
+                subsectionPath,
+                fullPath(fallbackKey),
+                config.withFallback(config.getValue(fullPath(fallbackKey)).atPath(subsectionPath)),
+                defaults.withFallback(
+                    defaults.getValue(fullPath(fallbackKey)).atPath(subsectionPath)),
+                problems));
+      }
+    });
     return sections;
   }
 
@@ -458,16 +456,15 @@ public final class ConfigSection {
   private static Map<String, List<String>> devices(ConfigValue value) {
     Map<String, List<String>> devices = new TreeMap<>();
     if (value instanceof ConfigObject object) {
-      object.forEach(
-          (name, resource) -> {
-            if (resource instanceof ConfigObject deviceSection) {
-              if (!deviceSection.keySet().equals(Set.of("devices"))) {
-                throw new IllegalArgumentException("not a list of devices");
-              }
-              devices.put(
-                  name, toStringList(deviceSection.get("devices")).stream().distinct().toList());
-            }
-          });
+      object.forEach((name, resource) -> {
+        if (resource instanceof ConfigObject deviceSection) {
+          if (!deviceSection.keySet().equals(Set.of("devices"))) {
+            throw new IllegalArgumentException("not a list of devices");
+          }
+          devices.put(
+              name, toStringList(deviceSection.get("devices")).stream().distinct().toList());
+        }
+      });
     }
     return Map.copyOf(devices);
   }
@@ -475,13 +472,12 @@ public final class ConfigSection {
   private static Map<String, Double> amounts(ConfigValue value) {
     Map<String, Double> amounts = new TreeMap<>();
     if (value instanceof ConfigObject object) {
-      object.forEach(
-          (name, amount) ->
-              amounts.put(
-                  name,
-                  amount instanceof ConfigObject
-                      ? (double) devices(object).get(name).size()
-                      : Double.valueOf(String.valueOf(amount.unwrapped()))));
+      object.forEach((name, amount) ->
+          amounts.put(
+              name,
+              amount instanceof ConfigObject
+                  ? (double) devices(object).get(name).size()
+                  : Double.valueOf(String.valueOf(amount.unwrapped()))));
     } else {
       for (String item : toStringList(value)) {
         int separator = item.indexOf('=');

@@ -163,11 +163,8 @@ public record MachineSettings(
     names.stream()
         .filter(isValid.negate())
         .sorted()
-        .forEach(
-            name ->
-                section.addError(
-                    key,
-                    "invalid " + key + " name '" + name + "'",
-                    "use only " + allowedCharacters));
+        .forEach(name ->
+            section.addError(
+                key, "invalid " + key + " name '" + name + "'", "use only " + allowedCharacters));
   }
 }

@@ -313,17 +313,16 @@ public final class SettingsLoader {
   }
 
   private void collectSettings(String path, ConfigObject object) {
-    object.forEach(
-        (name, value) -> {
-          String key = path + "." + name;
-          boolean isSection =
-              value.valueType() == ConfigValueType.OBJECT && !((ConfigObject) value).isEmpty();
-          if (isSection) {
-            collectSettings(key, (ConfigObject) value);
-          } else {
-            knownSettings.put(key, value);
-          }
-        });
+    object.forEach((name, value) -> {
+      String key = path + "." + name;
+      boolean isSection =
+          value.valueType() == ConfigValueType.OBJECT && !((ConfigObject) value).isEmpty();
+      if (isSection) {
+        collectSettings(key, (ConfigObject) value);
+      } else {
+        knownSettings.put(key, value);
+      }
+    });
   }
 
   /** Returns the deprecated alias of a key, or null if there is none. */

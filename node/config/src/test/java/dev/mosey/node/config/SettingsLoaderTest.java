@@ -350,10 +350,9 @@ final class SettingsLoaderTest {
     load(file);
     assertThat(problems.errors())
         .extracting(Problem::message)
-        .anyMatch(
-            message ->
-                message.endsWith(
-                    "must be between 1s and 86400s (a number without a unit means milliseconds)"))
+        .anyMatch(message ->
+            message.endsWith(
+                "must be between 1s and 86400s (a number without a unit means milliseconds)"))
         .anyMatch(message -> message.endsWith(" bytes (a number without a unit means bytes)"));
   }
 

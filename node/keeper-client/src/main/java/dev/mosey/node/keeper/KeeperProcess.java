@@ -180,17 +180,16 @@ sealed interface KeeperProcess {
       Thread.ofPlatform()
           .daemon()
           .name("keeper-end")
-          .start(
-              () -> {
-                if (SystemCalls.waitFor(state.pid())) {
-                  exitFuture.complete(state);
-                } else {
-                  ProcessHandle.of(state.pid())
-                      .ifPresentOrElse(
-                          handle -> handle.onExit().thenAccept(exitFuture::complete),
-                          () -> exitFuture.complete(state));
-                }
-              });
+          .start(() -> {
+            if (SystemCalls.waitFor(state.pid())) {
+              exitFuture.complete(state);
+            } else {
+              ProcessHandle.of(state.pid())
+                  .ifPresentOrElse(
+                      handle -> handle.onExit().thenAccept(exitFuture::complete),
+                      () -> exitFuture.complete(state));
+            }
+          });
       return new Adopted(state, out, in, stderr, exitFuture);
     }
 

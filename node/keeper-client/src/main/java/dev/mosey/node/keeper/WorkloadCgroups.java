@@ -193,14 +193,13 @@ public final class WorkloadCgroups {
 
   /** A cgroup whose last process is still exiting is retried on the next call. */
   private void removePending() {
-    pendingRemovals.removeIf(
-        group -> {
-          try {
-            Files.deleteIfExists(group);
-            return true;
-          } catch (IOException e) {
-            return false;
-          }
-        });
+    pendingRemovals.removeIf(group -> {
+      try {
+        Files.deleteIfExists(group);
+        return true;
+      } catch (IOException e) {
+        return false;
+      }
+    });
   }
 }

@@ -126,29 +126,27 @@ public record WorkloadSpec(
     checkCredit("output", outputCreditBytes);
     checkCredit("control", controlCreditBytes);
     command.forEach(argument -> checkText("an argument", argument));
-    environment.forEach(
-        (name, value) -> {
-          checkText("the name of an environment variable", name);
-          if (value.indexOf('\0') >= 0) {
-            throw containsNul("the environment variable " + name);
-          }
-          if (name.isEmpty() || name.indexOf('=') >= 0) {
-            throw new IllegalArgumentException("invalid environment variable name '" + name + "'");
-          }
-        });
+    environment.forEach((name, value) -> {
+      checkText("the name of an environment variable", name);
+      if (value.indexOf('\0') >= 0) {
+        throw containsNul("the environment variable " + name);
+      }
+      if (name.isEmpty() || name.indexOf('=') >= 0) {
+        throw new IllegalArgumentException("invalid environment variable name '" + name + "'");
+      }
+    });
     if (directory != null) {
       checkText("the working directory", directory.toString());
     }
     if (stdin instanceof Input.FromFile file) {
       checkText("the input file", file.path().toString());
     }
-    limits.forEach(
-        (limit, value) -> {
-          if (value < 0) {
-            throw new IllegalArgumentException(
-                "the resource limit " + limit + " is negative: " + value);
-          }
-        });
+    limits.forEach((limit, value) -> {
+      if (value < 0) {
+        throw new IllegalArgumentException(
+            "the resource limit " + limit + " is negative: " + value);
+      }
+    });
   }
 
   private static void checkCredit(String description, int bytes) {

@@ -120,14 +120,13 @@ public final class SystemUsers implements Users {
       // A prompt answer has the current groups. A slow name service delays only the first callers.
       return entry
           .refresh
-          .updateAndGet(
-              refresh ->
-                  refresh != null
-                      ? refresh
-                      : lookup
-                          .exceptionally(failure -> entry.account)
-                          .completeOnTimeout(
-                              entry.account, REFRESH_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
+          .updateAndGet(refresh ->
+              refresh != null
+                  ? refresh
+                  : lookup
+                      .exceptionally(failure -> entry.account)
+                      .completeOnTimeout(
+                          entry.account, REFRESH_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS))
           .join();
     }
     try {
@@ -148,23 +147,21 @@ public final class SystemUsers implements Users {
     Thread.ofPlatform()
         .daemon()
         .name("user-names")
-        .start(
-            () -> {
-              try {
-                Account account = readAccount(user);
-                if (cache.size() >= CACHE_SIZE_MAX) {
-                  cache.clear();
-                }
-                cache.put(
-                    user, new CacheEntry(account, System.nanoTime(), new AtomicReference<>()));
-                future.complete(account);
-              } catch (IOException | RuntimeException e) {
-                LOG.warn("event=user-not-found user={} why=\"{}\"", user, e.getMessage());
-                future.completeExceptionally(e);
-              } finally {
-                pendingLookups.remove(user);
-              }
-            });
+        .start(() -> {
+          try {
+            Account account = readAccount(user);
+            if (cache.size() >= CACHE_SIZE_MAX) {
+              cache.clear();
+            }
+            cache.put(user, new CacheEntry(account, System.nanoTime(), new AtomicReference<>()));
+            future.complete(account);
+          } catch (IOException | RuntimeException e) {
+            LOG.warn("event=user-not-found user={} why=\"{}\"", user, e.getMessage());
+            future.completeExceptionally(e);
+          } finally {
+            pendingLookups.remove(user);
+          }
+        });
     return future;
   }
 

@@ -100,14 +100,13 @@ final class UserThreads {
         throw new IOException(
             "earlier file operations of user " + account.name() + " are still blocked");
       }
-      executor.execute(
-          () -> {
-            try {
-              runOperation(account, operation, workerFuture, resultFuture);
-            } finally {
-              limiter.permits.release();
-            }
-          });
+      executor.execute(() -> {
+        try {
+          runOperation(account, operation, workerFuture, resultFuture);
+        } finally {
+          limiter.permits.release();
+        }
+      });
       return await(workerFuture.get(), resultFuture, timeoutNanos);
     } catch (TimeoutException e) {
       limiter.stuckCount.incrementAndGet();

@@ -63,13 +63,12 @@ class FramesTest {
   void encodingMatchesGoldenFile() throws IOException {
     StringBuilder actual = new StringBuilder();
     frameWriters()
-        .forEach(
-            (name, writer) -> {
-              Frames frames = new Frames();
-              writer.accept(frames);
-              String hex = HexFormat.of().formatHex(frames.array(), 0, frames.size());
-              actual.append(name).append(": ").append(hex).append('\n');
-            });
+        .forEach((name, writer) -> {
+          Frames frames = new Frames();
+          writer.accept(frames);
+          String hex = HexFormat.of().formatHex(frames.array(), 0, frames.size());
+          actual.append(name).append(": ").append(hex).append('\n');
+        });
     String resource = "/golden/keeper-frames-" + Frames.PROTOCOL_VERSION + ".txt";
     try (InputStream in = FramesTest.class.getResourceAsStream(resource)) {
       if (in == null) {

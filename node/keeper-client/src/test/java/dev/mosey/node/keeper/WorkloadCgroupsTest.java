@@ -51,14 +51,13 @@ class WorkloadCgroupsTest {
   /** Deletes the group's files, so that the directory can be removed like an unused cgroup. */
   private static void deleteFiles(Path group) throws IOException {
     try (Stream<Path> files = Files.list(group)) {
-      files.forEach(
-          file -> {
-            try {
-              Files.delete(file);
-            } catch (IOException e) {
-              throw new UncheckedIOException(e);
-            }
-          });
+      files.forEach(file -> {
+        try {
+          Files.delete(file);
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
+      });
     }
   }
 

@@ -42,12 +42,11 @@ public final class RelayTable {
    * delay, two slow nodes would keep triggering each other's relayed probes.
    */
   public void suspectUnansweredSince(long cutoffMillis) {
-    directProbeStartMillis.forEach(
-        (peer, startMillis) -> {
-          if (startMillis <= cutoffMillis) {
-            suspect(peer);
-          }
-        });
+    directProbeStartMillis.forEach((peer, startMillis) -> {
+      if (startMillis <= cutoffMillis) {
+        suspect(peer);
+      }
+    });
   }
 
   /** Returns the members to probe. */
@@ -98,12 +97,11 @@ public final class RelayTable {
 
   private Map<NodeName, NodeName> relaysUsedFor(long millis) {
     Map<NodeName, NodeName> relays = new TreeMap<>();
-    routes.forEach(
-        (peer, route) -> {
-          if (route.lastReplyMillis() - route.firstReplyMillis() >= millis) {
-            relays.put(peer, route.relay());
-          }
-        });
+    routes.forEach((peer, route) -> {
+      if (route.lastReplyMillis() - route.firstReplyMillis() >= millis) {
+        relays.put(peer, route.relay());
+      }
+    });
     return relays;
   }
 }

@@ -226,19 +226,15 @@ final class BalanceRound {
       targets.stream()
           .filter(
               target -> target.name().equals(candidate.id().home()) && canAccept(target, candidate))
-          .filter(
-              home ->
-                  candidate.loadOn(home) * home.speed() <= 1 + FILE_SERVING_CORES / home.cores())
-          .map(
-              home ->
-                  new MoveOption(
-                      candidate, home, candidate.remainingSeconds() / 2, cost(candidate, home)))
+          .filter(home ->
+              candidate.loadOn(home) * home.speed() <= 1 + FILE_SERVING_CORES / home.cores())
+          .map(home ->
+              new MoveOption(
+                  candidate, home, candidate.remainingSeconds() / 2, cost(candidate, home)))
           .filter(option -> isWorthwhile(option, margin) && departures.size() < budget())
           .findAny()
-          .ifPresent(
-              option ->
-                  addDeparture(
-                      option, Departure.FILES, decisionFactors(option.target(), candidate)));
+          .ifPresent(option ->
+              addDeparture(option, Departure.FILES, decisionFactors(option.target(), candidate)));
     }
   }
 
@@ -500,9 +496,8 @@ final class BalanceRound {
     self =
         self.withDeparture(candidate.request())
             .minusUsage(candidate.undeclaredDemand() * self.loadPerTask(), 0);
-    targets.replaceAll(
-        target ->
-            target.name().equals(option.target().name()) ? candidate.addedTo(target) : target);
+    targets.replaceAll(target ->
+        target.name().equals(option.target().name()) ? candidate.addedTo(target) : target);
     targets.sort(BEST_FIRST.thenComparing(NodeState::name));
   }
 

@@ -45,7 +45,7 @@ public final class Evacuation {
         candidates.stream()
             .sorted(
                 Comparator.<Candidate>comparingDouble(task -> -task.request().memoryMb())
-                    .thenComparing(task -> -task.request().cores())
+                    .thenComparingDouble(task -> -task.request().cores())
                     .thenComparing(Candidate::id))
             .toList();
     for (Candidate candidate : largestFirst) {
@@ -92,13 +92,12 @@ public final class Evacuation {
     return targets.stream()
         .filter(candidate::fits)
         .min(
-            Comparator.<NodeState>comparingDouble(
-                    target ->
-                        policy.price(
-                                target,
-                                candidate.request().with(Resources.CORES, candidate.demand()),
-                                pricing)
-                            / (candidate.isOneWay().test(target) ? Candidate.NEARLY_AS_GOOD : 1))
+            Comparator.<NodeState>comparingDouble(target ->
+                    policy.price(
+                            target,
+                            candidate.request().with(Resources.CORES, candidate.demand()),
+                            pricing)
+                        / (candidate.isOneWay().test(target) ? Candidate.NEARLY_AS_GOOD : 1))
                 .thenComparingDouble(target -> candidate.loadOn(target))
                 .thenComparing(NodeState::name))
         .orElse(null);

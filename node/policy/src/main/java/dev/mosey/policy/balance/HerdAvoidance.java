@@ -36,12 +36,11 @@ record HerdAvoidance(int competitorCount, double quota, double averageLoad) {
     double senderLoadMin = best.load() + best.loadPerTask() * (1 + differential);
     List<NodeState> competitors =
         peers.stream()
-            .filter(
-                peer ->
-                    !peer.name().equals(best.name())
-                        && (peer.load() >= senderLoadMin
-                                && peer.slowdown() > best.slowdownAfterArrival()
-                            || hasSlowTasks(peer, best, differential)))
+            .filter(peer ->
+                !peer.name().equals(best.name())
+                    && (peer.load() >= senderLoadMin
+                            && peer.slowdown() > best.slowdownAfterArrival()
+                        || hasSlowTasks(peer, best, differential)))
             .toList();
     if (competitors.isEmpty() || hasCoresForAll(best, self, competitors)) {
       return NONE;
@@ -127,10 +126,9 @@ record HerdAvoidance(int competitorCount, double quota, double averageLoad) {
     }
     List<NodeState> lessLoadedTargets =
         targets.stream()
-            .filter(
-                target ->
-                    target.load() + target.loadPerTask() <= self.load()
-                        || target.slowdownAfterArrival() < self.slowdown())
+            .filter(target ->
+                target.load() + target.loadPerTask() <= self.load()
+                    || target.slowdownAfterArrival() < self.slowdown())
             .toList();
     NodeState first = drawByHeadroom(lessLoadedTargets, random);
     NodeState second = drawByHeadroom(lessLoadedTargets, random);

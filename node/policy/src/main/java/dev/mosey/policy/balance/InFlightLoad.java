@@ -59,7 +59,7 @@ public final class InFlightLoad<K> {
   private void add(K key, Entry entry, long nowMillis) {
     remove(key);
     entries.put(key, entry);
-    byTarget.computeIfAbsent(entry.target(), unused -> new LinkedHashMap<>()).put(key, entry);
+    byTarget.computeIfAbsent(entry.target(), _ -> new LinkedHashMap<>()).put(key, entry);
     trim(nowMillis);
   }
 
@@ -121,14 +121,13 @@ public final class InFlightLoad<K> {
     long sampledAtMillis = nowMillis - state.ageMillis();
     List<Resources> requests = new ArrayList<>();
     List<K> reportedKeys = new ArrayList<>();
-    targetEntries.forEach(
-        (key, entry) -> {
-          if (sampledAtMillis >= entry.sentAtMillis() + reportDelayMillis) {
-            reportedKeys.add(key);
-          } else {
-            requests.add(entry.request());
-          }
-        });
+    targetEntries.forEach((key, entry) -> {
+      if (sampledAtMillis >= entry.sentAtMillis() + reportDelayMillis) {
+        reportedKeys.add(key);
+      } else {
+        requests.add(entry.request());
+      }
+    });
     reportedKeys.forEach(this::remove);
     double undeclaredDemand = 0;
     for (Entry entry : targetEntries.values()) {

@@ -29,11 +29,10 @@ public final class LinkRefresh {
       return Optional.empty();
     }
     return peers.stream()
-        .filter(
-            node -> {
-              Long lastMillis = measuredAtMillis.get(node);
-              return lastMillis == null || nowMillis - lastMillis >= periodMillis;
-            })
+        .filter(node -> {
+          Long lastMillis = measuredAtMillis.get(node);
+          return lastMillis == null || nowMillis - lastMillis >= periodMillis;
+        })
         .min(
             Comparator.<NodeName>comparingLong(
                     node -> measuredAtMillis.getOrDefault(node, Long.MIN_VALUE))

@@ -227,16 +227,15 @@ final class MachineChecks {
     }
     node.facts()
         .unsavedTasks()
-        .forEach(
-            (id, reason) ->
-                findings.add(
-                    Check.SLEEP.warning(
-                        node.name(),
-                        id + " was not saved before the last sleep: " + reason,
-                        "run 'mosq why "
-                            + id
-                            + "'; only jobs with --move transparent or checkpoint keep their"
-                            + " progress")));
+        .forEach((id, reason) ->
+            findings.add(
+                Check.SLEEP.warning(
+                    node.name(),
+                    id + " was not saved before the last sleep: " + reason,
+                    "run 'mosq why "
+                        + id
+                        + "'; only jobs with --move transparent or checkpoint keep their"
+                        + " progress")));
   }
 
   private static void systemDefaults(NodeSurvey node, List<Finding> findings) {

@@ -81,10 +81,8 @@ final class NetworkChecks {
     // The membership's observations are older, so a fresh probe of the same address replaces them.
     List<String> otherProblems =
         joinProblems.stream()
-            .filter(
-                problem ->
-                    sources.keySet().stream()
-                        .noneMatch(failure -> problem.contains(failure.address())))
+            .filter(problem ->
+                sources.keySet().stream().noneMatch(failure -> problem.contains(failure.address())))
             .toList();
     // A node that accepts no connection at all is already reported as unreachable.
     surveys.stream()
@@ -148,12 +146,11 @@ final class NetworkChecks {
     NodeSurvey reference =
         nodes.stream()
             .min(
-                Comparator.comparingLong(
-                    node ->
-                        nodes.stream()
-                            .mapToLong(
-                                other -> Math.abs(other.clock().millis() - node.clock().millis()))
-                            .sum()))
+                Comparator.comparingLong(node ->
+                    nodes.stream()
+                        .mapToLong(
+                            other -> Math.abs(other.clock().millis() - node.clock().millis()))
+                        .sum()))
             .orElse(null);
     for (NodeSurvey node : nodes) {
       long offset = node.clock().millis() - reference.clock().millis();

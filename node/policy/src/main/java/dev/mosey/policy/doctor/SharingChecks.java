@@ -104,10 +104,9 @@ final class SharingChecks {
 
   private static boolean mountsPathOf(NodeSurvey client, NodeSurvey other) {
     return client.facts().networkPaths().entrySet().stream()
-        .anyMatch(
-            path ->
-                path.getValue() == PathState.MOUNTED
-                    && other.facts().networkPaths().get(path.getKey()) != PathState.ABSENT);
+        .anyMatch(path ->
+            path.getValue() == PathState.MOUNTED
+                && other.facts().networkPaths().get(path.getKey()) != PathState.ABSENT);
   }
 
   static void networkPaths(List<NodeSurvey> nodes, List<Finding> findings) {

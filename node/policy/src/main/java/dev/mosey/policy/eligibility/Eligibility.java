@@ -107,14 +107,13 @@ public final class Eligibility {
     rules.put(Check.HOST_ROLE, node -> node.isSubmitOnly() ? NodeReasons.NOT_A_HOST : null);
     spec.options()
         .get(OptionKey.ARCHITECTURES)
-        .ifPresent(
-            allowed ->
-                rules.put(
-                    Check.ARCHITECTURE,
-                    node ->
-                        Architectures.findForeign(allowed, node.totalResources())
-                            .map(NodeReasons::otherArchitecture)
-                            .orElse(null)));
+        .ifPresent(allowed ->
+            rules.put(
+                Check.ARCHITECTURE,
+                node ->
+                    Architectures.findForeign(allowed, node.totalResources())
+                        .map(NodeReasons::otherArchitecture)
+                        .orElse(null)));
     rules.put(Check.FEATURES, node -> findShortage(spec, node, resource -> !isSize(resource)));
     rules.put(Check.SIZE, node -> findShortage(spec, node, Eligibility::isSize));
     if (spec.options().systemOf() != null) {

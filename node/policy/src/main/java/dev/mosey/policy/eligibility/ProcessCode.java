@@ -66,9 +66,8 @@ public record ProcessCode(
   private boolean obeysMask() {
     return isMasked
         && files.values().stream()
-            .anyMatch(
-                file ->
-                    GLIBC.contains(file.soname()) && file.symbols().contains(Symbol.GLIBC_2_33));
+            .anyMatch(file ->
+                GLIBC.contains(file.soname()) && file.symbols().contains(Symbol.GLIBC_2_33));
   }
 
   private static boolean isFortranRuntime(ScannedFile file) {
@@ -84,8 +83,7 @@ public record ProcessCode(
         || files.values().stream()
             .filter(file -> !GLIBC.contains(file.soname()) && !isFortranRuntime(file))
             .map(ScannedFile::symbols)
-            .anyMatch(
-                symbols ->
-                    symbols.contains(Symbol.FORTRAN_MATMUL) || symbols.contains(Symbol.DLOPEN));
+            .anyMatch(symbols ->
+                symbols.contains(Symbol.FORTRAN_MATMUL) || symbols.contains(Symbol.DLOPEN));
   }
 }

@@ -213,9 +213,8 @@ public final class DirectoryRules {
   private static String exportAdvice(JobSpec spec, DirectoryOrigin origin) {
     return spec.on().stream()
         .map(origin::exclusionOf)
-        .filter(
-            exclusion ->
-                origin.isExported() && exclusion != null && exclusion.cannotMount() != null)
+        .filter(exclusion ->
+            origin.isExported() && exclusion != null && exclusion.cannotMount() != null)
         .findFirst()
         .map(exclusion -> exclusion.node() + " cannot mount your files: " + exclusion.cannotMount())
         .orElse("to use your own files, export the directory with " + filesOption(spec, "."));

@@ -69,11 +69,8 @@ public final class ExportRules {
   public static List<String> hiddenPaths(
       List<String> setting, List<String> revealed, List<String> homes) {
     return setting.stream()
-        .flatMap(
-            path ->
-                path.startsWith("/")
-                    ? Stream.of(path)
-                    : homes.stream().map(home -> home + "/" + path))
+        .flatMap(path ->
+            path.startsWith("/") ? Stream.of(path) : homes.stream().map(home -> home + "/" + path))
         .filter(path -> !revealed.contains(path))
         .distinct()
         .toList();

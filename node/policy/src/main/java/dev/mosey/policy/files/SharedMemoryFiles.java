@@ -52,9 +52,8 @@ public final class SharedMemoryFiles {
   /** Returns whether these are locks of SQLite on the lock bytes of a database. */
   public static boolean areSqliteLocks(ByteRanges held) {
     return held.all().stream()
-        .anyMatch(
-            range ->
-                range.first() == SQLITE_SHARED.first() && range.last() == SQLITE_SHARED.last());
+        .anyMatch(range ->
+            range.first() == SQLITE_SHARED.first() && range.last() == SQLITE_SHARED.last());
   }
 
   /** Returns whether this may be the {@code fcntl} lock with which LMDB opens a database. */

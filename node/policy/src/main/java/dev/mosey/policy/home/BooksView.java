@@ -227,21 +227,15 @@ public final class BooksView {
       }
     }
     List<ShareView> shares = new ArrayList<>();
-    waiting.forEach(
-        (user, tasks) -> {
-          double seconds = usage.coreSeconds(user, now.epochMillis());
-          if (seconds >= USAGE_SECONDS_MIN || usage.cores(user) > 0 || tasks > 0) {
-            ShareView.Limits limits = books.limits().users().limitFor(user).view();
-            shares.add(
-                new ShareView(
-                    user,
-                    seconds,
-                    0,
-                    books.index().userLoads().loadOf(user).cores(),
-                    tasks,
-                    limits));
-          }
-        });
+    waiting.forEach((user, tasks) -> {
+      double seconds = usage.coreSeconds(user, now.epochMillis());
+      if (seconds >= USAGE_SECONDS_MIN || usage.cores(user) > 0 || tasks > 0) {
+        ShareView.Limits limits = books.limits().users().limitFor(user).view();
+        shares.add(
+            new ShareView(
+                user, seconds, 0, books.index().userLoads().loadOf(user).cores(), tasks, limits));
+      }
+    });
     return shares;
   }
 
@@ -403,11 +397,10 @@ public final class BooksView {
     return Stream.concat(
             shares.stream().filter(share -> isUnreachable(books.taskState(share), now)),
             shares.stream()
-                .filter(
-                    share ->
-                        guest(share) != null
-                            && guest(share).state() instanceof GuestState.Running running
-                            && running.frozen()))
+                .filter(share ->
+                    guest(share) != null
+                        && guest(share).state() instanceof GuestState.Running running
+                        && running.frozen()))
         .findFirst()
         .orElse(first);
   }
@@ -570,9 +563,8 @@ public final class BooksView {
         .forEach((node, failures) -> refusals.put(node, NodeReasons.failing(failures)));
     links
         .refusals(job, now)
-        .forEach(
-            (node, refusal) ->
-                refusals.put(node, NodeReasons.refused(refusal.code(), refusal.reason())));
+        .forEach((node, refusal) ->
+            refusals.put(node, NodeReasons.refused(refusal.code(), refusal.reason())));
     return refusals;
   }
 

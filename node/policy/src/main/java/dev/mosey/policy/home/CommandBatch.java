@@ -132,12 +132,11 @@ final class CommandBatch {
       reportingNodes.forEach(node -> effects.addAll(fetches.startFetches(links.host(node))));
       OrdersWriter writer = new OrdersWriter(books, links, now);
       reportingNodes.forEach(node -> effects.addAll(writer.replyTo(node)));
-      changedTasksByHost.forEach(
-          (host, processes) -> {
-            if (!reportingNodes.contains(host.node())) {
-              effects.addAll(writer.push(host, processes));
-            }
-          });
+      changedTasksByHost.forEach((host, processes) -> {
+        if (!reportingNodes.contains(host.node())) {
+          effects.addAll(writer.push(host, processes));
+        }
+      });
     }
     queueChanged |= links.circuitBreaker().haveBlockedHostsChanged(now.bootMillis());
     if (links.circuitBreaker().haveExcludedHostsChanged()) {
@@ -433,12 +432,11 @@ final class CommandBatch {
           resolution.events().forEach(this::apply);
           resolution
               .dependenciesToQuery()
-              .forEach(
-                  dependency -> {
-                    if (links.dependencyQueries().markQueried(dependency.job())) {
-                      effects.add(new HomeEffect.AskDependency(dependency.job()));
-                    }
-                  });
+              .forEach(dependency -> {
+                if (links.dependencyQueries().markQueried(dependency.job())) {
+                  effects.add(new HomeEffect.AskDependency(dependency.job()));
+                }
+              });
         }
       }
     }

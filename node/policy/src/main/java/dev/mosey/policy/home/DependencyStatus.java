@@ -27,9 +27,8 @@ record DependencyStatus(
     TaskRangeSet failed = new TaskRangeSet();
     TaskRangeSet started = TaskRangeSet.all(job.size()).minus(job.waiting());
     job.tasksByExit()
-        .forEach(
-            (exit, tasks) ->
-                tasks.ranges().forEach((exit.outcome() == Outcome.DONE ? succeeded : failed)::add));
+        .forEach((exit, tasks) ->
+            tasks.ranges().forEach((exit.outcome() == Outcome.DONE ? succeeded : failed)::add));
     for (TaskState task : job.taskStates()) {
       if (task.ending() != null) {
         (task.ending().outcome() == Outcome.DONE ? succeeded : failed).add(task.position());

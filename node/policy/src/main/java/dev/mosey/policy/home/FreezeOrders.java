@@ -138,9 +138,8 @@ final class FreezeOrders {
   private static List<TaskState> selectTasks(Job job, List<BooksEvent.Run> tasks) {
     List<BooksEvent.Run> selection = HomeCommands.selection(job, tasks);
     return job.taskStates().stream()
-        .filter(
-            task ->
-                selection.stream().anyMatch(range -> HomeCommands.contains(range, task.position())))
+        .filter(task ->
+            selection.stream().anyMatch(range -> HomeCommands.contains(range, task.position())))
         .toList();
   }
 }

@@ -279,19 +279,18 @@ final class HomeCommands {
       neverPlaced.ranges().forEach(byIncarnation.get(0)::add);
     }
     List<BooksEvent> events = new ArrayList<>();
-    byIncarnation.forEach(
-        (incarnation, ranges) ->
-            events.add(
-                new BooksEvent.Ended(
-                    job.number(),
-                    ranges.ranges(),
-                    outcome,
-                    exit,
-                    incarnation,
-                    /* host= */ null,
-                    /* ends= */ null,
-                    /* startedAt= */ 0,
-                    now.epochMillis())));
+    byIncarnation.forEach((incarnation, ranges) ->
+        events.add(
+            new BooksEvent.Ended(
+                job.number(),
+                ranges.ranges(),
+                outcome,
+                exit,
+                incarnation,
+                /* host= */ null,
+                /* ends= */ null,
+                /* startedAt= */ 0,
+                now.epochMillis())));
     return events;
   }
 
@@ -340,9 +339,8 @@ final class HomeCommands {
     List<Run> selection = selection(job, tasks);
     return job.taskStates().stream()
         .filter(TaskState::isPlaced)
-        .filter(
-            taskState ->
-                selection.stream().anyMatch(range -> contains(range, taskState.position())))
+        .filter(taskState ->
+            selection.stream().anyMatch(range -> contains(range, taskState.position())))
         .toList();
   }
 
@@ -417,12 +415,11 @@ final class HomeCommands {
 
   private static Map<NodeName, Reason> execErrors(Map<NodeName, HomeLinks.Refusal> refusals) {
     Map<NodeName, Reason> errors = new HashMap<>();
-    refusals.forEach(
-        (node, refusal) -> {
-          if (refusal.code() == RefusalCode.NOT_EXECUTABLE) {
-            errors.put(node, NodeReasons.refused(refusal.code(), refusal.reason()));
-          }
-        });
+    refusals.forEach((node, refusal) -> {
+      if (refusal.code() == RefusalCode.NOT_EXECUTABLE) {
+        errors.put(node, NodeReasons.refused(refusal.code(), refusal.reason()));
+      }
+    });
     return errors;
   }
 

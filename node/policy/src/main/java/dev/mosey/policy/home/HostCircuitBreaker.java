@@ -248,19 +248,17 @@ public final class HostCircuitBreaker {
 
   private boolean hasSucceededElsewhere(NodeName node, long job, long nowMillis) {
     return successesByJob.getOrDefault(job, Map.of()).entrySet().stream()
-        .anyMatch(
-            success ->
-                !success.getKey().equals(node)
-                    && nowMillis - success.getValue() <= settings.windowMillis());
+        .anyMatch(success ->
+            !success.getKey().equals(node)
+                && nowMillis - success.getValue() <= settings.windowMillis());
   }
 
   private boolean hasAnySuccessElsewhere(NodeName node, long nowMillis) {
     return healthByHost.entrySet().stream()
-        .anyMatch(
-            other ->
-                !other.getKey().equals(node)
-                    && other.getValue().exclusionReason == null
-                    && other.getValue().lastSuccessMillis >= nowMillis - settings.windowMillis());
+        .anyMatch(other ->
+            !other.getKey().equals(node)
+                && other.getValue().exclusionReason == null
+                && other.getValue().lastSuccessMillis >= nowMillis - settings.windowMillis());
   }
 
   private void scheduleProbe(HostHealth health, long nowMillis) {
@@ -373,12 +371,11 @@ public final class HostCircuitBreaker {
   public Map<NodeName, String> blockedHosts(long nowMillis) {
     Map<NodeName, String> result = new TreeMap<>();
     excludedHosts()
-        .forEach(
-            (node, reason) -> {
-              if (placementLimit(node, nowMillis) == 0) {
-                result.put(node, reason);
-              }
-            });
+        .forEach((node, reason) -> {
+          if (placementLimit(node, nowMillis) == 0) {
+            result.put(node, reason);
+          }
+        });
     return result;
   }
 
@@ -396,12 +393,11 @@ public final class HostCircuitBreaker {
   /** Returns all excluded hosts, including those due for a probe, with the reasons. */
   public Map<NodeName, String> excludedHosts() {
     Map<NodeName, String> result = new TreeMap<>();
-    healthByHost.forEach(
-        (node, health) -> {
-          if (health.exclusionReason != null) {
-            result.put(node, health.exclusionReason);
-          }
-        });
+    healthByHost.forEach((node, health) -> {
+      if (health.exclusionReason != null) {
+        result.put(node, health.exclusionReason);
+      }
+    });
     result.putAll(foreignHosts);
     return result;
   }

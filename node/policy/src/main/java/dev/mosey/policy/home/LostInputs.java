@@ -40,15 +40,14 @@ final class LostInputs {
   /** Returns the events that fail the pending tasks of these jobs. */
   List<BooksEvent> failPendingTasks(Books books, ClockReading now) {
     List<BooksEvent> events = new ArrayList<>();
-    reasons.forEach(
-        (jobNumber, reason) -> {
-          Job job = books.job(jobNumber);
-          if (job != null && !job.waiting().isEmpty()) {
-            Exit exit = Exit.code(PendingDeliveries.FILE_ERROR_EXIT_CODE).withReason(reason);
-            events.addAll(
-                HomeCommands.finishPendingTasks(job, job.waiting(), Outcome.FAILED, exit, now));
-          }
-        });
+    reasons.forEach((jobNumber, reason) -> {
+      Job job = books.job(jobNumber);
+      if (job != null && !job.waiting().isEmpty()) {
+        Exit exit = Exit.code(PendingDeliveries.FILE_ERROR_EXIT_CODE).withReason(reason);
+        events.addAll(
+            HomeCommands.finishPendingTasks(job, job.waiting(), Outcome.FAILED, exit, now));
+      }
+    });
     return events;
   }
 }

@@ -61,11 +61,10 @@ final class MultiNodeAttempts {
         && !state.hosts().stream()
             .skip(1)
             .map(host -> guestOn(links, host, books.processOf(task), state))
-            .allMatch(
-                guest ->
-                    guest != null
-                        && guest.state() instanceof GuestState.Running running
-                        && running.startedAtMillis() != 0);
+            .allMatch(guest ->
+                guest != null
+                    && guest.state() instanceof GuestState.Running running
+                    && running.startedAtMillis() != 0);
   }
 
   /** Returns one host's latest report on the current attempt, or null. */

@@ -155,7 +155,7 @@ final class OrdersWriter {
         continue;
       }
       if (spec != null) {
-        specs.computeIfAbsent(job, unused -> withSubmitTime(job, spec));
+        specs.computeIfAbsent(job, _ -> withSubmitTime(job, spec));
       }
       batchedOrders.add(order);
     }

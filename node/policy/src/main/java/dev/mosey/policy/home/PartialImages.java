@@ -121,10 +121,8 @@ final class PartialImages {
     return links.isFirstReportDue(source, books.limits(), now)
         || (links.hasReportedRecently(source, books.limits(), now)
             && sourceStates(task, state)
-                .anyMatch(
-                    guest ->
-                        guest instanceof GuestState.AsksToMove
-                            || guest instanceof GuestState.Running));
+                .anyMatch(guest ->
+                    guest instanceof GuestState.AsksToMove || guest instanceof GuestState.Running));
   }
 
   /** Like {@link TaskState#resumeFrom}, but prefers an image that the source has completed. */
@@ -133,11 +131,10 @@ final class PartialImages {
       return state.resumeFrom();
     }
     return sourceStates(task, state)
-        .flatMap(
-            guest ->
-                guest instanceof GuestState.Left left
-                    ? Stream.ofNullable(left.image())
-                    : Stream.<Image>empty())
+        .flatMap(guest ->
+            guest instanceof GuestState.Left left
+                ? Stream.ofNullable(left.image())
+                : Stream.<Image>empty())
         .filter(state.image()::hasSameStateAs)
         .findAny()
         .orElse(state.resumeFrom());

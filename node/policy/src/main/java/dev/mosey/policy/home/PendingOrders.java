@@ -108,21 +108,20 @@ public final class PendingOrders {
     }
     boolean hasStarted = hasStarted(guest.state());
     boolean continuesProgram = state.image() != null || state.arrivedByMigration();
-    requests.replaceAll(
-        request -> {
-          if (!request.awaitsAck()) {
-            return request;
-          }
-          if (request.id().equals(guest.lastSignal())) {
-            return request.with(Delivery.ACKNOWLEDGED, request.untilMillis());
-          }
-          // An older host may have delivered the signal, so it must not follow the task.
-          return hasStarted && guest.lastSignal() == null
-              ? request.with(
-                  Delivery.UNTIL_DEADLINE,
-                  continuesProgram ? nowMillis + resendMillis : request.untilMillis())
-              : request;
-        });
+    requests.replaceAll(request -> {
+      if (!request.awaitsAck()) {
+        return request;
+      }
+      if (request.id().equals(guest.lastSignal())) {
+        return request.with(Delivery.ACKNOWLEDGED, request.untilMillis());
+      }
+      // An older host may have delivered the signal, so it must not follow the task.
+      return hasStarted && guest.lastSignal() == null
+          ? request.with(
+              Delivery.UNTIL_DEADLINE,
+              continuesProgram ? nowMillis + resendMillis : request.untilMillis())
+          : request;
+    });
     // A signal is not kept for a first start, when the program would have no handlers yet.
     boolean hasProgram = hasStarted || continuesProgram;
     requests.removeIf(

@@ -172,30 +172,26 @@ final class PlacementCheck {
         byIncarnation.computeIfAbsent(nextIncarnation, i -> new TaskRangeSet()).add(position);
       }
     }
-    byIncarnation.forEach(
-        (incarnation, tasks) ->
-            events.add(
-                new BooksEvent.Placed(
-                    job.number(),
-                    tasks.ranges(),
-                    assignment.host(),
-                    incarnation,
-                    now.epochMillis(),
-                    links.witnessesFor(job.spec(), assignment.host().node()),
-                    assignment.shares().isEmpty()
-                        ? null
-                        : withWitnesses(job, assignment.shares()))));
+    byIncarnation.forEach((incarnation, tasks) ->
+        events.add(
+            new BooksEvent.Placed(
+                job.number(),
+                tasks.ranges(),
+                assignment.host(),
+                incarnation,
+                now.epochMillis(),
+                links.witnessesFor(job.spec(), assignment.host().node()),
+                assignment.shares().isEmpty() ? null : withWitnesses(job, assignment.shares()))));
   }
 
   private List<NodeShare> withWitnesses(Job job, List<NodeShare> shares) {
     return shares.stream()
-        .map(
-            share ->
-                new NodeShare(
-                    share.host(),
-                    share.ranks(),
-                    share.resources(),
-                    links.witnessesFor(job.spec(), share.host().node())))
+        .map(share ->
+            new NodeShare(
+                share.host(),
+                share.ranks(),
+                share.resources(),
+                links.witnessesFor(job.spec(), share.host().node())))
         .toList();
   }
 }

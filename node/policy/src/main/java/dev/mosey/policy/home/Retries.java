@@ -87,12 +87,11 @@ record Retries(Books books, HomeLinks links, ClockReading now) {
                 || FailureLimit.hasCancelled(exit);
     TaskRangeSet tasks = new TaskRangeSet();
     job.tasksByExit()
-        .forEach(
-            (exit, ranges) -> {
-              if (shouldRetry.test(exit)) {
-                ranges.ranges().forEach(tasks::add);
-              }
-            });
+        .forEach((exit, ranges) -> {
+          if (shouldRetry.test(exit)) {
+            ranges.ranges().forEach(tasks::add);
+          }
+        });
     for (TaskState task : job.taskStates()) {
       if ((task.ending() != null && shouldRetry.test(task.ending()))
           || (retry.includeRunning() && task.isPlaced() && !task.again())) {

@@ -76,11 +76,10 @@ final class WitnessQueries {
   /** The witnesses of attempts that the backup lacks are unknown, so each host is asked itself. */
   private void askAboutRestoredJobs() {
     books.jobs().stream()
-        .filter(
-            job ->
-                books.backupRecovery().contains(job.number())
-                    && !job.isEnded()
-                    && job.spec().onExpiry() == ExpiryAction.EXTEND)
+        .filter(job ->
+            books.backupRecovery().contains(job.number())
+                && !job.isEnded()
+                && job.spec().onExpiry() == ExpiryAction.EXTEND)
         .max(Comparator.comparingLong(job -> job.spec().leaseMillis()))
         .ifPresent(job -> links.unconfirmedHosts(books, job).forEach(host -> ask(host, host)));
   }

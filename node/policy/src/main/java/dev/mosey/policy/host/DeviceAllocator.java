@@ -48,7 +48,7 @@ final class DeviceAllocator {
                     .filter(id -> usageByDevice.getOrDefault(id, 0.0) <= usageMax)
                     .sorted(
                         Comparator.<String, Boolean>comparing(awaitedGpus::contains)
-                            .thenComparing(id -> -usageByDevice.getOrDefault(id, 0.0)))
+                            .thenComparingDouble(id -> -usageByDevice.getOrDefault(id, 0.0)))
                     .limit((long) Math.ceil(amount))
                     .toList();
         if (freeDevices.size() < amount) {
@@ -76,13 +76,11 @@ final class DeviceAllocator {
       }
       Resources request = guest.spec().resources();
       double share = Math.min(1, request.get(Resources.GPU));
-      devices.forEach(
-          (resource, ids) -> {
-            if (Resources.gpuTypeIn(resource) != null && request.get(resource) == 0) {
-              amounts.merge(
-                  resource, share * gpus.stream().filter(ids::contains).count(), Double::sum);
-            }
-          });
+      devices.forEach((resource, ids) -> {
+        if (Resources.gpuTypeIn(resource) != null && request.get(resource) == 0) {
+          amounts.merge(resource, share * gpus.stream().filter(ids::contains).count(), Double::sum);
+        }
+      });
     }
     return Resources.of(amounts);
   }
@@ -94,9 +92,8 @@ final class DeviceAllocator {
   static Map<String, List<String>> withoutGpus(
       Map<String, List<String>> devices, Set<String> gpus) {
     Map<String, List<String>> rest = new HashMap<>(devices);
-    rest.replaceAll(
-        (resource, ids) ->
-            isGpu(resource) ? ids.stream().filter(id -> !gpus.contains(id)).toList() : ids);
+    rest.replaceAll((resource, ids) ->
+        isGpu(resource) ? ids.stream().filter(id -> !gpus.contains(id)).toList() : ids);
     return rest;
   }
 
@@ -105,17 +102,16 @@ final class DeviceAllocator {
       Map<String, List<String>> devices, Set<String> gpus, Collection<Guest> guests) {
     Map<String, Double> usage = usageByDevice(Resources.GPU, guests);
     Map<String, Double> amounts = new HashMap<>();
-    devices.forEach(
-        (resource, ids) -> {
-          if (isGpu(resource)) {
-            amounts.put(
-                resource,
-                ids.stream()
-                    .filter(gpus::contains)
-                    .mapToDouble(id -> 1 - usage.getOrDefault(id, 0.0))
-                    .sum());
-          }
-        });
+    devices.forEach((resource, ids) -> {
+      if (isGpu(resource)) {
+        amounts.put(
+            resource,
+            ids.stream()
+                .filter(gpus::contains)
+                .mapToDouble(id -> 1 - usage.getOrDefault(id, 0.0))
+                .sum());
+      }
+    });
     return Resources.of(amounts);
   }
 

@@ -76,15 +76,14 @@ final class GpuOccupancy {
 
   GpuUse view(Capacity capacity, Collection<Guest> guests) {
     List<GpuView> views = new ArrayList<>();
-    readings.forEach(
-        (id, gpu) ->
-            views.add(
-                new GpuView(
-                    gpu.index(),
-                    gpu.loadPercent(),
-                    gpu.memoryUsedMb(),
-                    gpu.memoryTotalMb(),
-                    occupied.contains(id))));
+    readings.forEach((id, gpu) ->
+        views.add(
+            new GpuView(
+                gpu.index(),
+                gpu.loadPercent(),
+                gpu.memoryUsedMb(),
+                gpu.memoryTotalMb(),
+                occupied.contains(id))));
     Map<ProcessId, String> indicesByTask = new HashMap<>();
     guests.stream()
         .filter(Guest::bodyThere)

@@ -180,10 +180,9 @@ public final class HostMachine {
   public boolean isReadyToHandOver() {
     return table.isHandingOver
         && table.allGuests().stream()
-            .allMatch(
-                guest ->
-                    ShutdownDrain.isReadyForHandover(guest)
-                        || !guest.bodyThere() && guest.phase() != Guest.Phase.ASKING);
+            .allMatch(guest ->
+                ShutdownDrain.isReadyForHandover(guest)
+                    || !guest.bodyThere() && guest.phase() != Guest.Phase.ASKING);
   }
 
   /** Returns the state for the next daemon. Valid only if {@link #isReadyToHandOver}. */

@@ -36,14 +36,13 @@ public final class GpuLoads {
   public static List<GpuView> listIn(Resources free) {
     return free.amounts().keySet().stream()
         .filter(name -> name.startsWith(PREFIX) && name.matches(PREFIX + "\\d+"))
-        .map(
-            name ->
-                new GpuView(
-                    Integer.parseInt(name.substring(PREFIX.length())),
-                    decode(free.get(name + ":load")),
-                    decode(free.get(name + ":used")),
-                    decode(free.get(name + ":total")),
-                    free.get(name) > 1))
+        .map(name ->
+            new GpuView(
+                Integer.parseInt(name.substring(PREFIX.length())),
+                decode(free.get(name + ":load")),
+                decode(free.get(name + ":used")),
+                decode(free.get(name + ":total")),
+                free.get(name) > 1))
         .sorted(Comparator.comparingInt(GpuView::index))
         .toList();
   }

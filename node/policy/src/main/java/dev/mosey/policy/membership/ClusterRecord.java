@@ -60,11 +60,10 @@ public record ClusterRecord(Map<NodeName, NodeRecord> rows, TuneSet tunes) {
   public boolean wasIdle(NodeName home, @Nullable String user) {
     return node(home)
         .map(NodeRecord::activeUsers)
-        .filter(
-            users ->
-                user == null
-                    ? users.isEmpty()
-                    : !users.contains(user) && users.size() < ACTIVE_USERS_MAX)
+        .filter(users ->
+            user == null
+                ? users.isEmpty()
+                : !users.contains(user) && users.size() < ACTIVE_USERS_MAX)
         .isPresent();
   }
 

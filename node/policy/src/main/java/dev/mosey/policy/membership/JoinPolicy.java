@@ -120,11 +120,8 @@ public final class JoinPolicy {
     }
     sortedPeers
         .entrySet()
-        .removeIf(
-            entry ->
-                firstStart
-                    ? !entry.getValue().seed()
-                    : !local.knownMembers().contains(entry.getKey()));
+        .removeIf(entry ->
+            firstStart ? !entry.getValue().seed() : !local.knownMembers().contains(entry.getKey()));
     boolean hasLowestName =
         sortedPeers.keySet().stream().allMatch(peer -> local.self().compareTo(peer) < 0);
     long votes = 1 + sortedPeers.values().stream().filter(PeerState::votedForUs).count();

@@ -55,11 +55,10 @@ public final class RemovalPolicy<M extends Comparable<M>> {
     long delayMillis = delayMillis(members.size()) * (isSmallerSide ? 2 : 1);
     boolean isStable = nowMillis - lastSuspicionMillis >= delayMillis;
     return suspects.stream()
-        .filter(
-            suspect ->
-                isStable
-                    || nowMillis - suspectedSinceMillis.getOrDefault(suspect, nowMillis)
-                        >= DELAYS_MAX * delayMillis)
+        .filter(suspect ->
+            isStable
+                || nowMillis - suspectedSinceMillis.getOrDefault(suspect, nowMillis)
+                    >= DELAYS_MAX * delayMillis)
         .toList();
   }
 

@@ -50,18 +50,17 @@ final class RouteCheck {
    */
   void probe(Map<String, String> members, long nowMillis) {
     routes.keySet().retainAll(members.values());
-    members.forEach(
-        (name, address) -> {
-          String host = LoopbackRule.hostOf(address);
-          if (NodeAddress.isLoopback(host) || host.equals(LoopbackRule.hostOf(selfAddress))) {
-            return;
-          }
-          Route route = routes.computeIfAbsent(address, _ -> new Route(nowMillis));
-          if (!route.isOpen && nowMillis >= route.retryMillis) {
-            route.retryMillis = Long.MAX_VALUE;
-            prober.accept(name, address);
-          }
-        });
+    members.forEach((name, address) -> {
+      String host = LoopbackRule.hostOf(address);
+      if (NodeAddress.isLoopback(host) || host.equals(LoopbackRule.hostOf(selfAddress))) {
+        return;
+      }
+      Route route = routes.computeIfAbsent(address, _ -> new Route(nowMillis));
+      if (!route.isOpen && nowMillis >= route.retryMillis) {
+        route.retryMillis = Long.MAX_VALUE;
+        prober.accept(name, address);
+      }
+    });
   }
 
   /** True if the routes to these addresses are open, or need no test. */

@@ -119,11 +119,9 @@ public final class NumberLedger {
   /** Returns the other known ranges that overlap any of these. */
   public List<NumberRange> conflictsWith(List<NumberRange> claims) {
     return ranges.stream()
-        .filter(
-            range ->
-                !claims.contains(range)
-                    && claims.stream()
-                        .anyMatch(claim -> range.overlaps(claim.first(), claim.last())))
+        .filter(range ->
+            !claims.contains(range)
+                && claims.stream().anyMatch(claim -> range.overlaps(claim.first(), claim.last())))
         .toList();
   }
 

@@ -136,22 +136,21 @@ public final class Partners {
   public static Partners of(Map<String, String> settings) {
     SortedMap<String, List<NodeRange>> clusters = new TreeMap<>();
     Map<String, Rule> rules = new HashMap<>();
-    settings.forEach(
-        (key, value) -> {
-          try {
-            String normalised = isKey(key) ? normalise(key, value) : "";
-            if (normalised.isEmpty()) {
-              return;
-            }
-            if (key.startsWith(CLUSTER_PREFIX)) {
-              clusters.put(key.substring(CLUSTER_PREFIX.length()), NodeRange.parseList(normalised));
-            } else {
-              rules.put(key, parseRule(normalised));
-            }
-          } catch (IllegalArgumentException e) {
-            // Probably written by a newer version; treat the setting as absent.
-          }
-        });
+    settings.forEach((key, value) -> {
+      try {
+        String normalised = isKey(key) ? normalise(key, value) : "";
+        if (normalised.isEmpty()) {
+          return;
+        }
+        if (key.startsWith(CLUSTER_PREFIX)) {
+          clusters.put(key.substring(CLUSTER_PREFIX.length()), NodeRange.parseList(normalised));
+        } else {
+          rules.put(key, parseRule(normalised));
+        }
+      } catch (IllegalArgumentException e) {
+        // Probably written by a newer version; treat the setting as absent.
+      }
+    });
     return clusters.isEmpty() ? NONE : new Partners(clusters, Map.copyOf(rules));
   }
 

@@ -187,15 +187,14 @@ public final class HeldOffers {
         .values()
         .removeIf(
             entry -> !entry.unresponsive && nowMillis - entry.receivedAtMillis > ageMaxMillis);
-    entriesByHost.forEach(
-        (name, entry) -> {
-          if (entry.unresponsive) {
-            return;
-          }
-          entry.inFlight.removeIf(
-              placement -> nowMillis - placement.placedAtMillis() > inFlightTimeoutMillis);
-          credits.put(name, credit(entry, nowMillis));
-        });
+    entriesByHost.forEach((name, entry) -> {
+      if (entry.unresponsive) {
+        return;
+      }
+      entry.inFlight.removeIf(
+          placement -> nowMillis - placement.placedAtMillis() > inFlightTimeoutMillis);
+      credits.put(name, credit(entry, nowMillis));
+    });
     return credits;
   }
 

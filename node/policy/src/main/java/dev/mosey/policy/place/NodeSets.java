@@ -51,16 +51,14 @@ public final class NodeSets {
     // An idle node that lacks the memory or GPUs would keep the others reserved indefinitely.
     return choose(
         nodes.stream()
-            .map(
-                node ->
-                    new Choice(
-                        node,
-                        ranksMax(
-                            share ->
-                                node.running() == 0
-                                    ? node.fits(share.resources())
-                                    : isLargeEnough(node, share)
-                                        && !ReservationRequests.awaitsOccupiedGpu(share, node))))
+            .map(node ->
+                new Choice(
+                    node,
+                    ranksMax(share ->
+                        node.running() == 0
+                            ? node.fits(share.resources())
+                            : isLargeEnough(node, share)
+                                && !ReservationRequests.awaitsOccupiedGpu(share, node))))
             .toList());
   }
 

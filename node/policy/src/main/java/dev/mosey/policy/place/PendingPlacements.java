@@ -48,14 +48,13 @@ public final class PendingPlacements {
     for (QueueHead head : heads) {
       long job = head.id().number();
       if (requestsByJob.containsKey(job)) {
-        queuedByJob.computeIfAbsent(job, unused -> new BitSet()).or(toPositions(head.tasks()));
+        queuedByJob.computeIfAbsent(job, _ -> new BitSet()).or(toPositions(head.tasks()));
       }
     }
-    requestsByJob.forEach(
-        (job, requests) -> {
-          BitSet stillQueued = queuedByJob.getOrDefault(job, new BitSet());
-          requests.forEach(request -> request.positions().and(stillQueued));
-        });
+    requestsByJob.forEach((job, requests) -> {
+      BitSet stillQueued = queuedByJob.getOrDefault(job, new BitSet());
+      requests.forEach(request -> request.positions().and(stillQueued));
+    });
     removeIf(request -> request.positions().isEmpty());
   }
 

@@ -149,9 +149,8 @@ public final class Placement {
           // Reserve locally, because the host receives the request only after this round.
           reservationRequests
               .initialShares(home, head, List.copyOf(capacities.values()))
-              .forEach(
-                  (host, share) ->
-                      capacities.put(host, capacities.get(host).withReservationFor(head, share)));
+              .forEach((host, share) ->
+                  capacities.put(host, capacities.get(host).withReservationFor(head, share)));
         }
         blockedHeads.add(head);
       }

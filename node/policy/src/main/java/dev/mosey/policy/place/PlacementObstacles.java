@@ -64,17 +64,16 @@ public final class PlacementObstacles {
     Optional<String> shortage = findShortage(spec, eligibility, capacities);
     if (shortage.isPresent()) {
       return hosts.stream()
-          .map(
-              host ->
-                  host.lasting()
-                      ? host
-                      : new Candidate(
-                          host.node(),
-                          /* could= */ false,
-                          "the job " + shortage.get(),
-                          /* lasting= */ true,
-                          /* keptFor= */ null,
-                          Cause.NODE_UNSUITABLE))
+          .map(host ->
+              host.lasting()
+                  ? host
+                  : new Candidate(
+                      host.node(),
+                      /* could= */ false,
+                      "the job " + shortage.get(),
+                      /* lasting= */ true,
+                      /* keptFor= */ null,
+                      Cause.NODE_UNSUITABLE))
           .toList();
     }
     if (!new NodeSets(spec).onFreeHosts(job, eligibility, capacities).isEmpty()) {
@@ -82,17 +81,16 @@ public final class PlacementObstacles {
     }
     // A node with too little free capacity for an even share has an obstacle of its own.
     return explain(job, new NodeSets(spec).evenShare(), eligibility, capacities).stream()
-        .map(
-            host ->
-                host.could()
-                    ? new Candidate(
-                        host.node(),
-                        /* could= */ false,
-                        "has free capacity, but the job's other nodes are not ready",
-                        /* lasting= */ false,
-                        /* keptFor= */ null,
-                        Cause.NODE_BUSY)
-                    : host)
+        .map(host ->
+            host.could()
+                ? new Candidate(
+                    host.node(),
+                    /* could= */ false,
+                    "has free capacity, but the job's other nodes are not ready",
+                    /* lasting= */ false,
+                    /* keptFor= */ null,
+                    Cause.NODE_BUSY)
+                : host)
         .toList();
   }
 
@@ -141,13 +139,12 @@ public final class PlacementObstacles {
             .filter(capacity -> isLasting(permanentObstacle(eligibility, capacity)))
             .toList();
     return findShortage(spec, eligibility, capacities)
-        .map(
-            shortage ->
-                "it "
-                    + shortage
-                    + describeObstacles(eligibility, unsuitable, /* areAllNodes= */ false)
-                        .map(text -> "; " + text)
-                        .orElse(""));
+        .map(shortage ->
+            "it "
+                + shortage
+                + describeObstacles(eligibility, unsuitable, /* areAllNodes= */ false)
+                    .map(text -> "; " + text)
+                    .orElse(""));
   }
 
   private static Optional<String> describeObstacles(
@@ -159,7 +156,7 @@ public final class PlacementObstacles {
         return Optional.empty();
       }
       hostsByReason
-          .computeIfAbsent(obstacle, unused -> new ArrayList<>())
+          .computeIfAbsent(obstacle, _ -> new ArrayList<>())
           .add(capacity.state().name().value());
     }
     if (hostsByReason.size() <= (areAllNodes ? 1 : 0)

@@ -64,10 +64,9 @@ public final class ProbeSelector {
     List<NodeName> ranking = HostRanking.rank(policy, home, candidates, request, 0, random);
     return ranking.subList(0, Math.min(probesMax, ranking.size())).stream()
         .filter(name -> !name.equals(home))
-        .filter(
-            name ->
-                !isImmediate && !hasOffer.test(name)
-                    || hasChoice && isStale(candidates, name, freshMillis))
+        .filter(name ->
+            !isImmediate && !hasOffer.test(name)
+                || hasChoice && isStale(candidates, name, freshMillis))
         .toList();
   }
 

@@ -62,12 +62,11 @@ public final class ReservationRequests {
       NodeName home, List<QueueHead> blockedHeads, List<OfferedCapacity> capacities) {
     QueueHead head =
         blockedHeads.stream()
-            .filter(
-                blocked ->
-                    blocked.spec().options().isMultiNode()
-                        ? !jointShares(blocked, capacities).isEmpty()
-                        : capacities.stream()
-                            .anyMatch(capacity -> isEligible(blocked, capacity.state())))
+            .filter(blocked ->
+                blocked.spec().options().isMultiNode()
+                    ? !jointShares(blocked, capacities).isEmpty()
+                    : capacities.stream()
+                        .anyMatch(capacity -> isEligible(blocked, capacity.state())))
             .findFirst()
             .orElse(null);
     if (head == null || !needsReservation(head)) {
@@ -136,14 +135,12 @@ public final class ReservationRequests {
     List<NodeState> nodes =
         capacities.stream()
             .sorted(
-                Comparator.comparing(
-                        (OfferedCapacity capacity) ->
-                            capacity.fitCount(head.id(), even) == 0
-                                || left.contains(capacity.state().name()))
+                Comparator.comparing((OfferedCapacity capacity) ->
+                        capacity.fitCount(head.id(), even) == 0
+                            || left.contains(capacity.state().name()))
                     .thenComparing(capacity -> !current.contains(capacity.state().name()))
-                    .thenComparing(
-                        capacity ->
-                            capacity.reservation() != null && !capacity.isReservedFor(head.id()))
+                    .thenComparing(capacity ->
+                        capacity.reservation() != null && !capacity.isReservedFor(head.id()))
                     .thenComparingLong(
                         capacity -> capacity.readyInMillis(head.id()).orElse(Long.MAX_VALUE))
                     .thenComparingDouble(capacity -> shortfall(capacity.state(), even.resources()))
@@ -161,10 +158,9 @@ public final class ReservationRequests {
       NodeName home, QueueHead head, List<OfferedCapacity> capacities) {
     boolean isSameJob = head.id().equals(job);
     Comparator<OfferedCapacity> order =
-        Comparator.comparing(
-                (OfferedCapacity capacity) ->
-                    capacity.reservation() != null && !capacity.isReservedFor(head.id())
-                        || isSameJob && leftHosts.contains(capacity.state().name()))
+        Comparator.comparing((OfferedCapacity capacity) ->
+                capacity.reservation() != null && !capacity.isReservedFor(head.id())
+                    || isSameJob && leftHosts.contains(capacity.state().name()))
             .thenComparing(capacity -> !isSameJob || !hosts.contains(capacity.state().name()))
             .thenComparingDouble(capacity -> shortfall(capacity.state(), head.spec().resources()))
             .thenComparing(capacity -> !capacity.state().name().equals(home))

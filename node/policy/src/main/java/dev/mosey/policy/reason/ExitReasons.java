@@ -186,12 +186,11 @@ public final class ExitReasons {
     StringBuilder text = new StringBuilder(command + ": not executable on any eligible host");
     Set<String> shown = new HashSet<>();
     new TreeMap<>(refusals)
-        .forEach(
-            (host, refusal) -> {
-              if (shown.size() < HOST_ERRORS_MAX && shown.add(refusal.text())) {
-                text.append("; ").append(host).append(": ").append(refusal.text());
-              }
-            });
+        .forEach((host, refusal) -> {
+          if (shown.size() < HOST_ERRORS_MAX && shown.add(refusal.text())) {
+            text.append("; ").append(host).append(": ").append(refusal.text());
+          }
+        });
     return new Reason(Cause.NOT_EXECUTABLE, text.toString());
   }
 

@@ -143,11 +143,10 @@ public final class ClusterView {
                 loads.get().peers().stream().map(peer -> peer.report()))
             .filter(report -> report.host().node().equals(node))
             .findFirst()
-            .map(
-                report ->
-                    NodeNote.REASON.listIn(report.free()).stream()
-                        .findFirst()
-                        .orElse(Mode.explain(report.mode())))
+            .map(report ->
+                NodeNote.REASON.listIn(report.free()).stream()
+                    .findFirst()
+                    .orElse(Mode.explain(report.mode())))
             .orElse(null);
   }
 
@@ -160,12 +159,10 @@ public final class ClusterView {
   public Eligibility eligibility(NodeName home, JobSpec spec) {
     // A slot's host can make the home run any code as the user.
     return Eligibility.of(spec)
-        .withPartnerRules(
-            host ->
-                spec.options().isSpread()
-                        && !partners.clusterOf(home).equals(partners.clusterOf(host))
-                    ? host + " belongs to a partner cluster, which gets no slots of mosrun --spread"
-                    : denialReason(home, host));
+        .withPartnerRules(host ->
+            spec.options().isSpread() && !partners.clusterOf(home).equals(partners.clusterOf(host))
+                ? host + " belongs to a partner cluster, which gets no slots of mosrun --spread"
+                : denialReason(home, host));
   }
 
   /** True if the home's jobs may run on the host. */

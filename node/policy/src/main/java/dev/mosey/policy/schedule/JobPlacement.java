@@ -249,11 +249,10 @@ final class JobPlacement {
     List<QueueHead> unplacedHeads = pendingPlacements.excludeFrom(heads, nowMillis);
     boolean includeFullHosts =
         unplacedHeads.stream()
-            .anyMatch(
-                head ->
-                    head.runsNow()
-                        || !head.failedNodes().isEmpty()
-                        || head.spec().options().isMultiNode());
+            .anyMatch(head ->
+                head.runsNow()
+                    || !head.failedNodes().isEmpty()
+                    || head.spec().options().isMultiNode());
     List<OfferedCapacity> capacities = new ArrayList<>();
     List<Assignment> assignments = new ArrayList<>();
     for (OfferedCapacity capacity : capacities(cluster, nowMillis)) {
@@ -423,31 +422,29 @@ final class JobPlacement {
     List<OfferedCapacity> capacities = new ArrayList<>();
     offers
         .credits(nowMillis)
-        .forEach(
-            (name, credit) -> {
-              NodeState state = states.get(name);
-              if (state == null || state.host().session() < credit.host().session()) {
-                state = idleState(credit).withTotalResources(cluster.resourcesOf(name));
-              }
-              if (state.host().equals(credit.host())) {
-                capacities.add(
-                    new OfferedCapacity(
-                        state,
-                        credit.slots(),
-                        credit.free(),
-                        credit.prefetchSlots(),
-                        credit.reservation()));
-              }
-            });
+        .forEach((name, credit) -> {
+          NodeState state = states.get(name);
+          if (state == null || state.host().session() < credit.host().session()) {
+            state = idleState(credit).withTotalResources(cluster.resourcesOf(name));
+          }
+          if (state.host().equals(credit.host())) {
+            capacities.add(
+                new OfferedCapacity(
+                    state,
+                    credit.slots(),
+                    credit.free(),
+                    credit.prefetchSlots(),
+                    credit.reservation()));
+          }
+        });
     // Include hosts without an offer, with zero capacity, so that `mosq why` can list them.
     Set<NodeName> listed = new HashSet<>();
     capacities.forEach(capacity -> listed.add(capacity.state().name()));
-    states.forEach(
-        (name, state) -> {
-          if (!listed.contains(name)) {
-            capacities.add(new OfferedCapacity(state, 0, Resources.NONE, 0));
-          }
-        });
+    states.forEach((name, state) -> {
+      if (!listed.contains(name)) {
+        capacities.add(new OfferedCapacity(state, 0, Resources.NONE, 0));
+      }
+    });
     return capacities;
   }
 

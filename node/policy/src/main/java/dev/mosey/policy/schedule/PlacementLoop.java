@@ -240,14 +240,13 @@ public final class PlacementLoop {
     placement.findUnrestorable(cluster).forEach(environment::tellHome);
     placement
         .reservationUpdates(cluster, environment.now())
-        .forEach(
-            (host, enquiry) -> {
-              if (host.equals(self)) {
-                onReservationRequest(self, enquiry.wish());
-              } else {
-                environment.send(host, enquiry);
-              }
-            });
+        .forEach((host, enquiry) -> {
+          if (host.equals(self)) {
+            onReservationRequest(self, enquiry.wish());
+          } else {
+            environment.send(host, enquiry);
+          }
+        });
   }
 
   private void sendOffers() {
@@ -255,15 +254,14 @@ public final class PlacementLoop {
     offers.publishReservation(environment::reserve, now);
     offers
         .nextOffers(cluster, environment.admissionLimit(), environment::admits, now, random)
-        .forEach(
-            (home, invitation) -> {
-              offerPauseEndMillis = now.bootMillis() + settings.invitationPause().toMillis();
-              if (home.equals(self)) {
-                onOffer(invitation);
-              } else {
-                environment.send(home, invitation);
-              }
-            });
+        .forEach((home, invitation) -> {
+          offerPauseEndMillis = now.bootMillis() + settings.invitationPause().toMillis();
+          if (home.equals(self)) {
+            onOffer(invitation);
+          } else {
+            environment.send(home, invitation);
+          }
+        });
     if (offers.isHoldingCapacity()) {
       scheduleOnce(Timer.HOLD_EXPIRED, HomeFairShare.HOLD_TIMEOUT_MILLIS);
     }

@@ -122,10 +122,9 @@ final class ResourceOffers {
   private List<BackfillReservation.RunningTask> runningTasks(ClockReading now) {
     return guests.guests().stream()
         .filter(guest -> guest.phase().usesSlot())
-        .map(
-            guest ->
-                BackfillReservation.RunningTask.of(
-                    guest.spec(), arrivalMillis(guest, now), now.epochMillis()))
+        .map(guest ->
+            BackfillReservation.RunningTask.of(
+                guest.spec(), arrivalMillis(guest, now), now.epochMillis()))
         .toList();
   }
 
@@ -228,18 +227,17 @@ final class ResourceOffers {
             self.node(), allocation, names, recipients, settings.offerRecipientsMax(), random);
     Map<NodeName, Invitation> invitations = new LinkedHashMap<>();
     Set<NodeName> newRecipients = new TreeSet<>();
-    shares.forEach(
-        (home, share) -> {
-          boolean isLocal = home.equals(self.node());
-          if (resendAll
-              || isLocal
-              || needsUpdate(home, share, allocation.sharesByHome().containsKey(home))) {
-            invitations.put(home, createInvitation(home, share, /* load= */ null));
-          }
-          if (!share.isEmpty() && !isLocal) {
-            newRecipients.add(home);
-          }
-        });
+    shares.forEach((home, share) -> {
+      boolean isLocal = home.equals(self.node());
+      if (resendAll
+          || isLocal
+          || needsUpdate(home, share, allocation.sharesByHome().containsKey(home))) {
+        invitations.put(home, createInvitation(home, share, /* load= */ null));
+      }
+      if (!share.isEmpty() && !isLocal) {
+        newRecipients.add(home);
+      }
+    });
     recipients = newRecipients;
     lastOffers.putAll(invitations);
     lastOffers.keySet().retainAll(shares.keySet());

@@ -82,11 +82,10 @@ final class SentReservations {
       long waitedMillis = Math.max(0, now.epochMillis() - head.sinceMillis());
       request
           .shares()
-          .forEach(
-              (host, share) ->
-                  updated.put(
-                      host,
-                      new RoomWish(head.id(), share, head.priority(), waitedMillis, user, joint)));
+          .forEach((host, share) ->
+              updated.put(
+                  host,
+                  new RoomWish(head.id(), share, head.priority(), waitedMillis, user, joint)));
     }
     Map<NodeName, Enquiry> enquiries = new HashMap<>();
     requests.keySet().forEach(host -> enquiries.put(host, new Enquiry()));

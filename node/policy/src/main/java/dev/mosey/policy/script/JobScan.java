@@ -71,11 +71,10 @@ public record JobScan(
         && words.stream()
             .filter(word -> word.startsWith(THREADS + "="))
             .map(word -> word.substring(THREADS.length() + 1))
-            .anyMatch(
-                value ->
-                    value.matches("\\d+")
-                        ? value.equals(Integer.toString(count))
-                        : !value.contains(THREADS));
+            .anyMatch(value ->
+                value.matches("\\d+")
+                    ? value.equals(Integer.toString(count))
+                    : !value.contains(THREADS));
   }
 
   /** Returns the name of the first command that logs in with ssh. */

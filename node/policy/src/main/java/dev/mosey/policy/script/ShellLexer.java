@@ -164,12 +164,11 @@ final class ShellLexer {
       readSubstitution(text, "`");
     } else if (skip("${")) {
       text.append("${");
-      nested(
-          () -> {
-            while (isBefore("}")) {
-              readPart(text, /* isQuoted= */ false);
-            }
-          });
+      nested(() -> {
+        while (isBefore("}")) {
+          readPart(text, /* isQuoted= */ false);
+        }
+      });
       text.append('}');
     } else {
       text.append(code.charAt(position++));
@@ -178,16 +177,15 @@ final class ShellLexer {
 
   /** Reads up to the parenthesis that closes the one just read. */
   private void readGroup(StringBuilder text) {
-    nested(
-        () -> {
-          while (isBefore(")")) {
-            if (skip("(")) {
-              readGroup(text);
-            } else {
-              readPart(text, /* isQuoted= */ false);
-            }
-          }
-        });
+    nested(() -> {
+      while (isBefore(")")) {
+        if (skip("(")) {
+          readGroup(text);
+        } else {
+          readPart(text, /* isQuoted= */ false);
+        }
+      }
+    });
   }
 
   private void readSubstitution(StringBuilder text, String close) {

@@ -29,16 +29,13 @@ public record CopyStatus(String home, String snapshot, State state, int percent)
   public static List<CopyStatus> listIn(Resources free) {
     List<CopyStatus> copies = new ArrayList<>();
     entriesIn(free)
-        .forEach(
-            (name, amount) -> {
-              String[] fields = name.split(":");
-              Stream.of(State.values())
-                  .filter(state -> state.name().equals(fields[3]))
-                  .forEach(
-                      state ->
-                          copies.add(
-                              new CopyStatus(fields[1], fields[2], state, amount.intValue() - 1)));
-            });
+        .forEach((name, amount) -> {
+          String[] fields = name.split(":");
+          Stream.of(State.values())
+              .filter(state -> state.name().equals(fields[3]))
+              .forEach(state ->
+                  copies.add(new CopyStatus(fields[1], fields[2], state, amount.intValue() - 1)));
+        });
     return copies;
   }
 
@@ -50,10 +47,9 @@ public record CopyStatus(String home, String snapshot, State state, int percent)
   /** Encodes states for a load report, which cannot carry an amount of 0. */
   public static Resources toResources(Collection<CopyStatus> copies) {
     Map<String, Double> amounts = new HashMap<>();
-    copies.forEach(
-        copy ->
-            amounts.put(
-                PREFIX + copy.home + ":" + copy.snapshot + ":" + copy.state, copy.percent + 1.0));
+    copies.forEach(copy ->
+        amounts.put(
+            PREFIX + copy.home + ":" + copy.snapshot + ":" + copy.state, copy.percent + 1.0));
     return Resources.of(amounts);
   }
 

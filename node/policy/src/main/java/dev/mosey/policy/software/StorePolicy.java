@@ -35,19 +35,16 @@ public final class StorePolicy {
   /** Returns the copies to delete although there is room. */
   public static List<Copy> expired(Collection<Copy> copies, long nowMillis) {
     return evictable(copies).stream()
-        .filter(
-            copy -> {
-              long newerCount =
-                  copies.stream()
-                      .filter(
-                          other ->
-                              other.home().equals(copy.home())
-                                  && other.usedMillis() > copy.usedMillis())
-                      .count();
-              return newerCount >= COPIES_PER_HOME
-                  || nowMillis - copy.usedMillis()
-                      > (newerCount == 0 ? UNUSED_LIFETIME_MILLIS : SUPERSEDED_LIFETIME_MILLIS);
-            })
+        .filter(copy -> {
+          long newerCount =
+              copies.stream()
+                  .filter(other ->
+                      other.home().equals(copy.home()) && other.usedMillis() > copy.usedMillis())
+                  .count();
+          return newerCount >= COPIES_PER_HOME
+              || nowMillis - copy.usedMillis()
+                  > (newerCount == 0 ? UNUSED_LIFETIME_MILLIS : SUPERSEDED_LIFETIME_MILLIS);
+        })
         .toList();
   }
 

@@ -36,13 +36,12 @@ public final class TuneMerge {
     Map<String, Long> changedAt = new TreeMap<>(newer.changedAt());
     older
         .changedAt()
-        .forEach(
-            (name, millis) -> {
-              if (millis > changedAt.getOrDefault(name, 0L)) {
-                changedAt.put(name, millis);
-                values.compute(name, (_, _) -> older.values().get(name));
-              }
-            });
+        .forEach((name, millis) -> {
+          if (millis > changedAt.getOrDefault(name, 0L)) {
+            changedAt.put(name, millis);
+            values.compute(name, (_, _) -> older.values().get(name));
+          }
+        });
 
     Set<String> overridden = new TreeSet<>();
     if (newer.changedAt().isEmpty()) {

@@ -64,18 +64,17 @@ public record Tunes(TuneSet tuneSet) {
    */
   public Map<String, String> validate(Map<String, String> changes) {
     Map<String, String> errors = new TreeMap<>();
-    changes.forEach(
-        (name, value) -> {
-          if (!Partners.isKey(name) && Tune.findByName(name).isEmpty()) {
-            errors.put(name, "unknown tuning parameter '" + name + "'");
-            return;
-          }
-          try {
-            storedValue(name, value);
-          } catch (IllegalArgumentException e) {
-            errors.put(name, e.getMessage());
-          }
-        });
+    changes.forEach((name, value) -> {
+      if (!Partners.isKey(name) && Tune.findByName(name).isEmpty()) {
+        errors.put(name, "unknown tuning parameter '" + name + "'");
+        return;
+      }
+      try {
+        storedValue(name, value);
+      } catch (IllegalArgumentException e) {
+        errors.put(name, e.getMessage());
+      }
+    });
     if (errors.isEmpty()) {
       Tunes updated = with(changes, null);
       if (updated.number(Tune.MEMORY_HIGH) < updated.number(Tune.MEMORY_LOW)) {
@@ -133,17 +132,16 @@ public record Tunes(TuneSet tuneSet) {
       Map<String, String> changes, NodeName originNode, String user, long epochMillis) {
     Map<String, Long> changedAt = new TreeMap<>(tuneSet.changedAt());
     Map<String, String> values = new TreeMap<>(tuneSet.values());
-    changes.forEach(
-        (name, value) -> {
-          // A change supersedes the one that this node knows, even if its clock is behind.
-          changedAt.put(name, Math.max(epochMillis, changedAt.getOrDefault(name, 0L) + 1));
-          String normalised = storedValue(name, value);
-          if (normalised.isEmpty()) {
-            values.remove(name);
-          } else {
-            values.put(name, normalised);
-          }
-        });
+    changes.forEach((name, value) -> {
+      // A change supersedes the one that this node knows, even if its clock is behind.
+      changedAt.put(name, Math.max(epochMillis, changedAt.getOrDefault(name, 0L) + 1));
+      String normalised = storedValue(name, value);
+      if (normalised.isEmpty()) {
+        values.remove(name);
+      } else {
+        values.put(name, normalised);
+      }
+    });
     return new Tunes(new TuneSet(tuneSet.version() + 1, originNode, user, values, changedAt));
   }
 
@@ -173,15 +171,14 @@ public record Tunes(TuneSet tuneSet) {
   /** Returns all tunes as shown to users. */
   public List<TuneView> views() {
     return Arrays.stream(Tune.values())
-        .map(
-            tune ->
-                new TuneView(
-                    tune.wireName(),
-                    text(tune),
-                    tune.unit(),
-                    tune.defaultValue(),
-                    tune.range(),
-                    tune.description()))
+        .map(tune ->
+            new TuneView(
+                tune.wireName(),
+                text(tune),
+                tune.unit(),
+                tune.defaultValue(),
+                tune.range(),
+                tune.description()))
         .toList();
   }
 }

@@ -143,12 +143,11 @@ class ConvergenceTest {
 
   private static boolean isReversed(BalancerHarness cluster, Move move) {
     return cluster.moves.stream()
-        .anyMatch(
-            other ->
-                other.id().equals(move.id())
-                    && other.to().equals(move.from())
-                    && other.startedAt() > move.startedAt()
-                    && other.startedAt() - move.startedAt() < 60_000);
+        .anyMatch(other ->
+            other.id().equals(move.id())
+                && other.to().equals(move.from())
+                && other.startedAt() > move.startedAt()
+                && other.startedAt() - move.startedAt() < 60_000);
   }
 
   @Test

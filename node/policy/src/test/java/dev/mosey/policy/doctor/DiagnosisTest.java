@@ -135,9 +135,8 @@ class DiagnosisTest {
       assertFindings(
           contact == Contact.TOO_OLD ? "UNCHECKED VERSIONS [beta]" : "ERROR NODES [beta]");
       assertThat(diagnose().checks())
-          .allMatch(
-              result ->
-                  result.status() != Severity.OK && result.unchecked().equals(List.of("beta")));
+          .allMatch(result ->
+              result.status() != Severity.OK && result.unchecked().equals(List.of("beta")));
     }
   }
 

@@ -330,9 +330,8 @@ class ClusterFairShareTest {
     IntStream.range(0, seconds).forEach(i -> advanceOneSecond());
     double share = (double) slots * seconds * SECOND / taskMillisByUser.size();
     Map<String, Double> fractionsByUser = new TreeMap<>();
-    taskMillisByUser.forEach(
-        (user, durationMillis) ->
-            fractionsByUser.put(user, startCount(user) * durationMillis / share));
+    taskMillisByUser.forEach((user, durationMillis) ->
+        fractionsByUser.put(user, startCount(user) * durationMillis / share));
     assertThat(fractionsByUser.values())
         .as("%s", fractionsByUser)
         .allMatch(fraction -> fraction > 0.9);

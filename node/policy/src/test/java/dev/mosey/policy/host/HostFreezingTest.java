@@ -136,10 +136,9 @@ class HostFreezingTest {
     handle(new HostInput.MoveOut(ID, GAMMA.node(), "hand", 0));
     sendOrder(new Order.Freeze(ID, 1, true));
     assertThat(effects)
-        .anyMatch(
-            effect ->
-                effect instanceof HostEffect.MigrationFinished result
-                    && result.failure().equals("the task is being frozen"));
+        .anyMatch(effect ->
+            effect instanceof HostEffect.MigrationFinished result
+                && result.failure().equals("the task is being frozen"));
     completePause(IMAGE);
     assertThat(phase()).isEqualTo(Phase.LEFT);
   }

@@ -78,14 +78,13 @@ class PartnersTest {
             "partner.x", "5 go come",
             "partner.x.y", "0 go come",
             "partner.x.z", "5 come go");
-    invalidSettings.forEach(
-        (key, value) -> {
-          assertThatThrownBy(() -> Partners.normalise(key, value))
-              .as(key)
-              .isInstanceOf(IllegalArgumentException.class)
-              .hasMessageNotContaining("\n");
-          assertThat(Tunes.DEFAULTS.validate(Map.of(key, value))).containsOnlyKeys(key);
-        });
+    invalidSettings.forEach((key, value) -> {
+      assertThatThrownBy(() -> Partners.normalise(key, value))
+          .as(key)
+          .isInstanceOf(IllegalArgumentException.class)
+          .hasMessageNotContaining("\n");
+      assertThat(Tunes.DEFAULTS.validate(Map.of(key, value))).containsOnlyKeys(key);
+    });
   }
 
   @Test

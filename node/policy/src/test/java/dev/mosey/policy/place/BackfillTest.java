@@ -172,13 +172,12 @@ class BackfillTest {
     }
     List<BackfillReservation.RunningTask> running =
         host.running.stream()
-            .map(
-                job ->
-                    new BackfillReservation.RunningTask(
-                        job.spec.resources(),
-                        job.spec.timeLimitMillis() == 0
-                            ? KeptRoom.UNKNOWN
-                            : job.startedAt + job.spec.timeLimitMillis() - now))
+            .map(job ->
+                new BackfillReservation.RunningTask(
+                    job.spec.resources(),
+                    job.spec.timeLimitMillis() == 0
+                        ? KeptRoom.UNKNOWN
+                        : job.startedAt + job.spec.timeLimitMillis() - now))
             .toList();
     BackfillReservation.Offer offer =
         BackfillReservation.backfillOffer(reservationRequest, free, slots, running);
@@ -203,10 +202,9 @@ class BackfillTest {
     List<QueueHead> heads =
         home.queue.stream()
             .limit(64)
-            .map(
-                job ->
-                    new QueueHead(
-                        job.id, job.spec, List.of(Run.of(0)), 1, 50, 0, job.submittedAt, Set.of()))
+            .map(job ->
+                new QueueHead(
+                    job.id, job.spec, List.of(Run.of(0)), 1, 50, 0, job.submittedAt, Set.of()))
             .toList();
     Placement.Matches matches =
         Placement.match(
@@ -263,13 +261,11 @@ class BackfillTest {
     Optional<SimulatedJob> nextToFinish =
         hosts.stream()
             .flatMap(host -> host.running.stream())
-            .min(Comparator.comparing(SimulatedJob::finishTime));
-    nextToFinish.ifPresent(
-        job -> {
-          now = job.finishTime();
-          hosts.forEach(
-              host -> host.running.removeIf(runningJob -> runningJob.finishTime() <= now));
-        });
+            .min(Comparator.comparingLong(SimulatedJob::finishTime));
+    nextToFinish.ifPresent(job -> {
+      now = job.finishTime();
+      hosts.forEach(host -> host.running.removeIf(runningJob -> runningJob.finishTime() <= now));
+    });
     return nextToFinish.isPresent();
   }
 

@@ -37,12 +37,11 @@ class PlacementObstaclesTest {
             Eligibility.of(spec).withRefusals(Map.of(BETA, NO_GZIP)::get),
             List.of(capacities))
         .stream()
-        .map(
-            candidate ->
-                candidate.node()
-                    + (candidate.could()
-                        ? " could"
-                        : (candidate.lasting() ? " never: " : ": ") + candidate.cause()))
+        .map(candidate ->
+            candidate.node()
+                + (candidate.could()
+                    ? " could"
+                    : (candidate.lasting() ? " never: " : ": ") + candidate.cause()))
         .toList();
   }
 

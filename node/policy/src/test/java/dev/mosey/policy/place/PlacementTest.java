@@ -325,12 +325,11 @@ class PlacementTest {
     SplittableRandom random = new SplittableRandom(seed);
     List<QueueHead> heads =
         IntStream.range(0, jobSizes.size())
-            .mapToObj(
-                i ->
-                    head(
-                        i + 1,
-                        jobSizes.get(i),
-                        Resources.of(random.nextInt(1, 4), random.nextInt(300))))
+            .mapToObj(i ->
+                head(
+                    i + 1,
+                    jobSizes.get(i),
+                    Resources.of(random.nextInt(1, 4), random.nextInt(300))))
             .toList();
     List<OfferedCapacity> capacities =
         IntStream.range(0, slots.size())

@@ -19,16 +19,15 @@ class ReservationRequestsTest {
     KeptRoom reservation = new KeptRoom(head(2, 1).id(), 0, Resources.NONE, 0, KeptRoom.UNKNOWN);
     List<OfferedCapacity> capacities =
         Stream.of("alpha", "beta")
-            .map(
-                name ->
-                    new OfferedCapacity(
-                        capacity(name, 0, 1, 8, Resources.of(8, 1000))
-                            .state()
-                            .withArrival(Resources.of(8, 0)),
-                        0,
-                        Resources.NONE,
-                        0,
-                        name.equals(reservedHost) ? reservation : null))
+            .map(name ->
+                new OfferedCapacity(
+                    capacity(name, 0, 1, 8, Resources.of(8, 1000))
+                        .state()
+                        .withArrival(Resources.of(8, 0)),
+                    0,
+                    Resources.NONE,
+                    0,
+                    name.equals(reservedHost) ? reservation : null))
             .toList();
     return requests
         .nextRequest(ALPHA, List.of(head(1, 1, Resources.of(4, 0))), capacities)

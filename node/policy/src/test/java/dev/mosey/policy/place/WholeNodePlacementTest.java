@@ -85,11 +85,10 @@ class WholeNodePlacementTest {
                     ALPHA,
                     List.of(head(1, 1, Resources.of(999, 0)), exclusive),
                     List.of(node("alpha", 8, Resources.of(1, 0)))))
-        .hasValueSatisfying(
-            made -> {
-              assertThat(made.head()).isEqualTo(exclusive);
-              assertThat(made.shares()).containsOnlyKeys(ALPHA);
-            });
+        .hasValueSatisfying(made -> {
+          assertThat(made.head()).isEqualTo(exclusive);
+          assertThat(made.shares()).containsOnlyKeys(ALPHA);
+        });
   }
 
   @Test

@@ -76,12 +76,11 @@ class ShellScriptTest {
             .split("\\|");
     Random random = new Random(1);
     Stream<String> mixed =
-        Stream.generate(
-                () ->
-                    random
-                        .ints(12, 0, pieces.length)
-                        .mapToObj(i -> pieces[i])
-                        .collect(Collectors.joining()))
+        Stream.generate(() ->
+                random
+                    .ints(12, 0, pieces.length)
+                    .mapToObj(i -> pieces[i])
+                    .collect(Collectors.joining()))
             .limit(20_000);
     Stream.concat(mixed, Stream.of(pieces).map(piece -> piece.repeat(50_000)))
         .forEach(

@@ -68,10 +68,9 @@ final class AccountCheck {
         clusterQueries.nodeNames().stream()
             .filter(Eligibility.of(spec)::allowsName)
             .limit(NODES_MAX)
-            .map(
-                node ->
-                    refusalOf(node, spec.user())
-                        .thenApply(refusal -> refusal == null ? null : node + " (" + refusal + ")"))
+            .map(node ->
+                refusalOf(node, spec.user())
+                    .thenApply(refusal -> refusal == null ? null : node + " (" + refusal + ")"))
             .toList();
     List<String> refusals =
         answers.stream().map(CompletableFuture::join).filter(Objects::nonNull).toList();
@@ -89,11 +88,8 @@ final class AccountCheck {
     ApiRequest request = ApiRequest.post("/" + ROUTE).withBody(Json.bytes(new Query(user)));
     return CompletableFuture.completedFuture(node)
         .thenCompose(peer -> clusterQueries.forward(peer, request, Duration.ZERO))
-        .thenApply(
-            response ->
-                response.status() == 200
-                    ? Json.parse(response.body(), Answer.class).refusal()
-                    : null)
+        .thenApply(response ->
+            response.status() == 200 ? Json.parse(response.body(), Answer.class).refusal() : null)
         .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .exceptionally(failure -> null);
   }

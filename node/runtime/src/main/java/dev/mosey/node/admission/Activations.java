@@ -171,13 +171,12 @@ final class Activations {
     }
     String subcommand = conda + 1 < line.size() ? line.get(conda + 1) : "";
     IntStream.range(conda + 2, line.size())
-        .filter(
-            i ->
-                switch (subcommand) {
-                  case "activate" -> !line.get(i).startsWith("-");
-                  case "run" -> CONDA_OPTIONS.contains(line.get(i - 1));
-                  default -> false;
-                })
+        .filter(i ->
+            switch (subcommand) {
+              case "activate" -> !line.get(i).startsWith("-");
+              case "run" -> CONDA_OPTIONS.contains(line.get(i - 1));
+              default -> false;
+            })
         .findFirst()
         .ifPresent(i -> addCondaTarget(written.get(i), line.get(i)));
   }

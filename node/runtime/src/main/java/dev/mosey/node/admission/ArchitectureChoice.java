@@ -29,21 +29,19 @@ final class ArchitectureChoice {
     String own = Architectures.normalize(localArchitecture);
     List<Resources> hosts =
         nodes.stream()
-            .filter(
-                node ->
-                    node.resources().get(Resources.NODE_CORES) > 0
-                        && Eligibility.of(spec).allowsName(node.name()))
+            .filter(node ->
+                node.resources().get(Resources.NODE_CORES) > 0
+                    && Eligibility.of(spec).allowsName(node.name()))
             .map(MembershipView.Node::resources)
             .toList();
     List<String> allowed =
         options
             .get(OptionKey.ARCH)
             .map(ArchitectureChoice::validated)
-            .orElseGet(
-                () ->
-                    spec.options().usesHomeSystem()
-                        ? List.of(own)
-                        : Architectures.byDefault(own, hosts));
+            .orElseGet(() ->
+                spec.options().usesHomeSystem()
+                    ? List.of(own)
+                    : Architectures.byDefault(own, hosts));
     if (!allowed.equals(List.of(own))) {
       if (options.usesHomeSystem()) {
         throw ApiException.refused(

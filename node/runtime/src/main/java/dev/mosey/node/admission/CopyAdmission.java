@@ -253,11 +253,10 @@ public final class CopyAdmission {
         .join()
         .filter(parent -> job.home().equals(self) && CopyLayout.viewOf(parent) != null)
         .filter(parent -> users == Users.SINGLE_USER || parent.user().equals(user))
-        .orElseThrow(
-            () ->
-                ApiException.refused(
-                    id + " is not a job of yours that works on a copy on " + self,
-                    "pass the job's MOSEY_COPY on unchanged"));
+        .orElseThrow(() ->
+            ApiException.refused(
+                id + " is not a job of yours that works on a copy on " + self,
+                "pass the job's MOSEY_COPY on unchanged"));
   }
 
   private @Nullable String realPathInExports(JobSpec parent, String path) {

@@ -121,16 +121,13 @@ public final class HandoverPlanner {
     verifier
         .mountAbilities(
             spec.user(), spec.cwd(), otherNodes().map(MembershipView.Node::name).toList())
-        .forEach(
-            (node, ability) -> {
-              boolean isPartner =
-                  !partners.clusterOf(node).equals(partners.clusterOf(cluster.self()));
-              String obstacle =
-                  ExportRules.obstacle(exports, ability, Op.PROTOCOL_VERSION, isPartner);
-              if (obstacle != null && exclusions.size() < DirectoryRules.RECORDED_NODES_MAX) {
-                exclusions.add(new Exclusion(node, Verdict.DIFFERENT, obstacle));
-              }
-            });
+        .forEach((node, ability) -> {
+          boolean isPartner = !partners.clusterOf(node).equals(partners.clusterOf(cluster.self()));
+          String obstacle = ExportRules.obstacle(exports, ability, Op.PROTOCOL_VERSION, isPartner);
+          if (obstacle != null && exclusions.size() < DirectoryRules.RECORDED_NODES_MAX) {
+            exclusions.add(new Exclusion(node, Verdict.DIFFERENT, obstacle));
+          }
+        });
     return exclusions;
   }
 
@@ -237,11 +234,10 @@ public final class HandoverPlanner {
     List<String> installed = List.of("/usr", "/opt");
     Stream<Path> environments =
         software.environments().stream()
-            .filter(
-                path ->
-                    !ExportRules.isWithinAny(
-                        path.toString(),
-                        spec.options().usesHomeSystem() ? installed : List.of("/usr")));
+            .filter(path ->
+                !ExportRules.isWithinAny(
+                    path.toString(),
+                    spec.options().usesHomeSystem() ? installed : List.of("/usr")));
     Stream<Path> libraries =
         software.libraries().stream()
             .filter(

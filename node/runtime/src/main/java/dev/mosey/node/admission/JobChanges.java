@@ -182,10 +182,9 @@ public final class JobChanges {
   private void requireSameShape(NodeRequest shape) {
     if (changesRanks()
         || fields.stream()
-            .anyMatch(
-                field ->
-                    field.startsWith("slurm.mem_per_")
-                        && !shape.divided().contains(Resources.MEMORY_MB))
+            .anyMatch(field ->
+                field.startsWith("slurm.mem_per_")
+                    && !shape.divided().contains(Resources.MEMORY_MB))
         || (values.resources() != null
             && !Collections.disjoint(values.resources().keySet(), shape.divided()))) {
       throw ApiException.refused(

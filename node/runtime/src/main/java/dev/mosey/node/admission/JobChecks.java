@@ -78,18 +78,16 @@ final class JobChecks {
         (mayRunHere || spec.exports() != null) && spec.staging() == null && spec.after().isEmpty();
     List<String> names =
         scan.missing().stream()
-            .filter(
-                name ->
-                    (name.contains("/") ? knowsPaths : knowsNames)
-                        && (knowsNames || !name.startsWith("/")))
+            .filter(name ->
+                (name.contains("/") ? knowsPaths : knowsNames)
+                    && (knowsNames || !name.startsWith("/")))
             .filter(name -> !SLURM_COMMAND.matcher(name).matches())
             .limit(NAMES_MAX)
-            .map(
-                name ->
-                    "'"
-                        + name.substring(0, Math.min(name.length(), NAME_LENGTH_MAX))
-                            .replace("\r", "\\r")
-                        + "'")
+            .map(name ->
+                "'"
+                    + name.substring(0, Math.min(name.length(), NAME_LENGTH_MAX))
+                        .replace("\r", "\\r")
+                    + "'")
             .toList();
     return names.isEmpty()
         ? null

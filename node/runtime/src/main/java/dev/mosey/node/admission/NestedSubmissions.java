@@ -61,13 +61,12 @@ final class NestedSubmissions {
         clusterQueries.nodeNames().stream()
             .filter(name -> name.value().equals(submission.filesHome()))
             .findAny()
-            .orElseThrow(
-                () ->
-                    ApiException.refused(
-                        "the job's files are on '"
-                            + submission.filesHome()
-                            + "', which is not a node of this cluster",
-                        "run 'mosctl status' to list the nodes"));
+            .orElseThrow(() ->
+                ApiException.refused(
+                    "the job's files are on '"
+                        + submission.filesHome()
+                        + "', which is not a node of this cluster",
+                    "run 'mosctl status' to list the nodes"));
     // The home reports a blob that neither node has.
     List<Blob> inputs =
         Stream.of(
@@ -81,12 +80,11 @@ final class NestedSubmissions {
     return CompletableFuture.supplyAsync(() -> blobs.store().put(request.body()), blockingExecutor)
         .thenApply(
             body -> Json.bytes(new Forwarded(clusterQueries.self(), request.query(), body, inputs)))
-        .thenCompose(
-            body ->
-                clusterQueries.forward(
-                    home,
-                    ApiRequest.parse("POST", ROUTE, request.user(), request.idempotencyKey(), body),
-                    EXTRA_TIMEOUT));
+        .thenCompose(body ->
+            clusterQueries.forward(
+                home,
+                ApiRequest.parse("POST", ROUTE, request.user(), request.idempotencyKey(), body),
+                EXTRA_TIMEOUT));
   }
 
   /** Fetches the blobs, and rebuilds the client's request with this node as the home. */

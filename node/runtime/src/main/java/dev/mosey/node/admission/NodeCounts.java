@@ -172,14 +172,12 @@ final class NodeCounts {
         (job, others) -> new NodeSets(job).findShortage(suitableNodes.apply(job, others)).isEmpty();
     return withFewest(spec, job -> fits.test(job, Map.of()))
         .or(() -> withFewest(spec, job -> fits.test(job, absent)))
-        .or(
-            () ->
-                withFewest(
-                    spec,
-                    job ->
-                        (job.on().isEmpty() || job.on().size() >= job.options().nodeCount())
-                            && new NodeSets(job)
-                                .fitsWithMoreNodes(suitableNodes.apply(job, absent))))
+        .or(() ->
+            withFewest(
+                spec,
+                job ->
+                    (job.on().isEmpty() || job.on().size() >= job.options().nodeCount())
+                        && new NodeSets(job).fitsWithMoreNodes(suitableNodes.apply(job, absent))))
         .orElse(spec);
   }
 

@@ -27,36 +27,33 @@ final class PlacementPreview {
         List<Candidate> candidates,
         Optional<String> unschedulableReason) {}
     return queries
-        .queryScheduler(
-            view ->
-                new Preview(
-                    spec.options().isMultiNode()
-                        ? List.of()
-                        : view.bestNodes(spec.resources(), 1, Eligibility.of(spec)),
-                    view.candidates(/* job= */ null, spec, Map.of(), /* requirements= */ null),
-                    view.explainUnschedulable(spec)))
-        .thenApply(
-            preview -> {
-              Map<String, Object> body = new LinkedHashMap<>();
-              preview.choices().stream()
-                  .findFirst()
-                  .ifPresent(choice -> body.put("node", choice.node()));
-              body.put(
-                  "message",
-                  preview.choices().isEmpty()
-                      ? "the job would wait: "
-                          + preview.unschedulableReason().orElse(describeWait(preview.candidates()))
-                          + describeUnreachable(spec, cluster)
-                      : "the job would start on " + preview.choices().getFirst().node());
-              if (spec.options().isMultiNode()
-                  && preview.candidates().stream().anyMatch(Candidate::could)) {
-                body.put(
-                    "message", "the job would start on " + spec.options().nodeCount() + " nodes");
-              }
-              DirectoryRules.singleNodeNotice(spec).ifPresent(note -> body.put("note", note));
-              body.put("nodes", preview.candidates());
-              return body;
-            });
+        .queryScheduler(view ->
+            new Preview(
+                spec.options().isMultiNode()
+                    ? List.of()
+                    : view.bestNodes(spec.resources(), 1, Eligibility.of(spec)),
+                view.candidates(/* job= */ null, spec, Map.of(), /* requirements= */ null),
+                view.explainUnschedulable(spec)))
+        .thenApply(preview -> {
+          Map<String, Object> body = new LinkedHashMap<>();
+          preview.choices().stream()
+              .findFirst()
+              .ifPresent(choice -> body.put("node", choice.node()));
+          body.put(
+              "message",
+              preview.choices().isEmpty()
+                  ? "the job would wait: "
+                      + preview.unschedulableReason().orElse(describeWait(preview.candidates()))
+                      + describeUnreachable(spec, cluster)
+                  : "the job would start on " + preview.choices().getFirst().node());
+          if (spec.options().isMultiNode()
+              && preview.candidates().stream().anyMatch(Candidate::could)) {
+            body.put("message", "the job would start on " + spec.options().nodeCount() + " nodes");
+          }
+          DirectoryRules.singleNodeNotice(spec).ifPresent(note -> body.put("note", note));
+          body.put("nodes", preview.candidates());
+          return body;
+        });
   }
 
   /**

@@ -46,21 +46,20 @@ public final class ResourceFields {
   private static Map<String, Double> validateAmounts(SubmitRequest request) {
     Map<String, Double> requestedAmounts =
         request.resources() == null ? Map.of() : request.resources();
-    requestedAmounts.forEach(
-        (name, amount) -> {
-          if (!Resources.isName(name)) {
-            throw ApiException.refused(
-                "invalid resource name '" + name + "'", "use only a-z, 0-9 and _, as in 'gpu'");
-          }
-          if (amount == null || !(amount >= 0 && amount <= 1e12)) {
-            throw ApiException.refused(
-                "invalid amount "
-                    + amount
-                    + " for resource '"
-                    + name
-                    + "': expected a number from 0 to 1e12");
-          }
-        });
+    requestedAmounts.forEach((name, amount) -> {
+      if (!Resources.isName(name)) {
+        throw ApiException.refused(
+            "invalid resource name '" + name + "'", "use only a-z, 0-9 and _, as in 'gpu'");
+      }
+      if (amount == null || !(amount >= 0 && amount <= 1e12)) {
+        throw ApiException.refused(
+            "invalid amount "
+                + amount
+                + " for resource '"
+                + name
+                + "': expected a number from 0 to 1e12");
+      }
+    });
     return requestedAmounts;
   }
 

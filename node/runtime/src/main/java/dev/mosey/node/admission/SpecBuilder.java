@@ -137,17 +137,15 @@ public final class SpecBuilder {
   }
 
   private static Map<String, String> validateEnvironment(Map<String, String> env) {
-    env.forEach(
-        (name, value) -> {
-          if (name.isEmpty()
-              || name.indexOf('=') >= 0
-              || name.indexOf('\0') >= 0
-              || value == null
-              || value.indexOf('\0') >= 0) {
-            throw ApiException.refused(
-                "invalid name or value for environment variable '" + name + "'");
-          }
-        });
+    env.forEach((name, value) -> {
+      if (name.isEmpty()
+          || name.indexOf('=') >= 0
+          || name.indexOf('\0') >= 0
+          || value == null
+          || value.indexOf('\0') >= 0) {
+        throw ApiException.refused("invalid name or value for environment variable '" + name + "'");
+      }
+    });
     return new TreeMap<>(env);
   }
 

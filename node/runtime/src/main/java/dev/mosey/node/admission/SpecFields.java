@@ -197,12 +197,11 @@ public final class SpecFields {
 
   public static void rejectNulls(SubmitRequest request) {
     listFields(request)
-        .forEach(
-            (name, list) -> {
-              if (list != null && list.stream().anyMatch(Objects::isNull)) {
-                throw ApiException.refused("'" + name + "' must not contain null");
-              }
-            });
+        .forEach((name, list) -> {
+          if (list != null && list.stream().anyMatch(Objects::isNull)) {
+            throw ApiException.refused("'" + name + "' must not contain null");
+          }
+        });
   }
 
   private static Map<String, List<String>> listFields(SubmitRequest request) {
@@ -245,11 +244,10 @@ public final class SpecFields {
               command -> orEmpty(command).forEach(text -> rejectNulCharacter("commands", text)));
     }
     Map<String, String> env = request.env() == null ? Map.of() : request.env();
-    env.forEach(
-        (name, value) -> {
-          rejectNulCharacter("env", name);
-          rejectNulCharacter("env", value);
-        });
+    env.forEach((name, value) -> {
+      rejectNulCharacter("env", name);
+      rejectNulCharacter("env", value);
+    });
   }
 
   public static void rejectNulCharacter(String name, String text) {

@@ -131,23 +131,21 @@ public final class Submissions {
 
   private CompletableFuture<ApiResponse> submit(ApiRequest request, SubmitRequest submission) {
     return admission
-        .admit(
-            tunes ->
-                Draft.submitted(
-                    request.text("home").map(NodeName::of).orElse(self),
-                    submission,
-                    specs.build(submission, request, tunes),
-                    request.flag("dry_run")))
+        .admit(tunes ->
+            Draft.submitted(
+                request.text("home").map(NodeName::of).orElse(self),
+                submission,
+                specs.build(submission, request, tunes),
+                request.flag("dry_run")))
         .thenCompose(draft -> sendToHome(request, draft));
   }
 
   private CompletableFuture<ApiResponse> withWarnings(ApiResponse response, Draft draft) {
     return timeLimitNotice(draft.request(), response)
-        .thenApply(
-            notice -> {
-              notice.ifPresent(draft::warn);
-              return draft.withWarnings(response);
-            });
+        .thenApply(notice -> {
+          notice.ifPresent(draft::warn);
+          return draft.withWarnings(response);
+        });
   }
 
   /** Reports that the home has limited a job that explicitly requested no time limit. */
@@ -158,14 +156,12 @@ public final class Submissions {
     }
     return jobs.find(ProcessId.parse(Json.parse(response.body(), SubmitResponse.class).id()))
         .exceptionally(_ -> Optional.empty()) // The job has been accepted regardless.
-        .thenApply(
-            job ->
-                job.map(JobView::timeLimitSeconds)
-                    .map(
-                        seconds ->
-                            "the time limit is "
-                                + ExitReasons.formatLimit(Math.round(seconds * 1000))
-                                + ", the most that you may request (mosd.books.each-user.time)"));
+        .thenApply(job ->
+            job.map(JobView::timeLimitSeconds)
+                .map(seconds ->
+                    "the time limit is "
+                        + ExitReasons.formatLimit(Math.round(seconds * 1000))
+                        + ", the most that you may request (mosd.books.each-user.time)"));
   }
 
   private CompletableFuture<ApiResponse> sendToHome(ApiRequest request, Draft draft) {
@@ -174,11 +170,10 @@ public final class Submissions {
       return PlacementPreview.describe(queries, spec, clusterQueries)
           .thenApply(ApiResponse::ok)
           .thenApply(draft::withWarnings)
-          .thenCompose(
-              response ->
-                  draft.handover() == null
-                      ? CompletableFuture.completedFuture(response)
-                      : handovers.withPreview(response, spec, draft.handover()));
+          .thenCompose(response ->
+              draft.handover() == null
+                  ? CompletableFuture.completedFuture(response)
+                  : handovers.withPreview(response, spec, draft.handover()));
     }
     for (Blob blob : blobsOf(spec)) {
       if (!blobs.has(blob)) {
@@ -222,14 +217,13 @@ public final class Submissions {
     }
     return CompletableFuture.allOf(fetches.toArray(CompletableFuture[]::new))
         .thenCompose(_ -> admission.admit(_ -> Draft.forwarded(self, forwardedJob.spec())))
-        .thenCompose(
-            draft ->
-                submitLocally(
-                        request.idempotencyKey(),
-                        draft.spec(),
-                        forwardedJob.held(),
-                        /* isForwarded= */ true)
-                    .thenApply(draft::withWarnings));
+        .thenCompose(draft ->
+            submitLocally(
+                    request.idempotencyKey(),
+                    draft.spec(),
+                    forwardedJob.held(),
+                    /* isForwarded= */ true)
+                .thenApply(draft::withWarnings));
   }
 
   private CompletableFuture<ApiResponse> submitLocally(
@@ -247,21 +241,20 @@ public final class Submissions {
       String idempotencyKey, JobSpec spec, boolean held, boolean isForwarded) {
     return queries
         .askHome(new BooksCommand.Submit(idempotencyKey, spec, held))
-        .thenCompose(
-            reply -> {
-              BooksReply.Accepted accepted = requireAccepted(reply);
-              if (isForwarded && writesOutputFiles(spec) && CopyLayout.viewOf(spec) == null) {
-                String note =
-                    "the job's home node is " + self + ", so its output files are written there";
-                Optional<String> notes =
-                    joinNotes(Optional.of(note), DirectoryRules.singleNodeNotice(spec));
-                return acceptedResponse(accepted, spec, notes.orElseThrow());
-              }
-              return handovers
-                  .onAcceptedHere(spec.user())
-                  .thenCompose(_ -> placementNote(spec))
-                  .thenCompose(note -> acceptedResponse(accepted, spec, note.orElse(null)));
-            });
+        .thenCompose(reply -> {
+          BooksReply.Accepted accepted = requireAccepted(reply);
+          if (isForwarded && writesOutputFiles(spec) && CopyLayout.viewOf(spec) == null) {
+            String note =
+                "the job's home node is " + self + ", so its output files are written there";
+            Optional<String> notes =
+                joinNotes(Optional.of(note), DirectoryRules.singleNodeNotice(spec));
+            return acceptedResponse(accepted, spec, notes.orElseThrow());
+          }
+          return handovers
+              .onAcceptedHere(spec.user())
+              .thenCompose(_ -> placementNote(spec))
+              .thenCompose(note -> acceptedResponse(accepted, spec, note.orElse(null)));
+        });
   }
 
   /**
@@ -278,12 +271,11 @@ public final class Submissions {
             .toList();
     return HomeSelector.select(
             homes, idempotencyKey == null ? UUID.randomUUID().toString() : idempotencyKey)
-        .orElseThrow(
-            () ->
-                ApiException.refused(
-                    "node " + self + " does not store jobs, and no node that does is reachable",
-                    "run 'mosctl status' to see which nodes are up, or 'qmd start' to start a node"
-                        + " that stores jobs"));
+        .orElseThrow(() ->
+            ApiException.refused(
+                "node " + self + " does not store jobs, and no node that does is reachable",
+                "run 'mosctl status' to see which nodes are up, or 'qmd start' to start a node"
+                    + " that stores jobs"));
   }
 
   private static boolean writesOutputFiles(JobSpec spec) {
@@ -305,13 +297,11 @@ public final class Submissions {
     return runsAnywhere
         ? CompletableFuture.completedFuture(Optional.empty())
         : PlacementPreview.unschedulableReason(queries, spec)
-            .thenApply(
-                reason ->
-                    reason.map(
-                        text ->
-                            "no node can currently run this job: "
-                                + text
-                                + PlacementPreview.describeUnreachable(spec, clusterQueries)))
+            .thenApply(reason ->
+                reason.map(text ->
+                    "no node can currently run this job: "
+                        + text
+                        + PlacementPreview.describeUnreachable(spec, clusterQueries)))
             .exceptionally(failure -> Optional.empty()) // The job has been accepted regardless.
             .thenApply(warning -> joinNotes(warning, DirectoryRules.singleNodeNotice(spec)));
   }
@@ -328,15 +318,14 @@ public final class Submissions {
         accepted.isDuplicate()
             ? jobs.find(id).thenApply(job -> job.map(JobView::number).orElse(JobNumber.of(id)))
             : CompletableFuture.completedFuture(TaskNumber.of(id, spec));
-    return lookup.thenApply(
-        number ->
-            ApiResponse.created(
-                new SubmitResponse(
-                    id.toString(),
-                    id.home().value(),
-                    accepted.isDuplicate() ? true : null,
-                    note,
-                    number)));
+    return lookup.thenApply(number ->
+        ApiResponse.created(
+            new SubmitResponse(
+                id.toString(),
+                id.home().value(),
+                accepted.isDuplicate() ? true : null,
+                note,
+                number)));
   }
 
   private static BooksReply.Accepted requireAccepted(BooksReply reply) {

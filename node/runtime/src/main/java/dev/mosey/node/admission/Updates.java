@@ -79,24 +79,23 @@ public final class Updates {
     Set<After> earlier = Set.copyOf(base.after());
     return admission
         .admit(_ -> Draft.changed(occasion, job.home(), base, changes, clock.instant()).of(job))
-        .thenCompose(
-            draft -> {
-              List<JobId> added =
-                  draft.spec().after().stream()
-                      .filter(dependency -> !earlier.contains(dependency))
-                      .map(After::job)
-                      .toList();
-              BooksCommand.Update command =
-                  new BooksCommand.Update(
-                      job.number(),
-                      base,
-                      draft.spec(),
-                      draft.request().priority(),
-                      changes != null && changes.needsPendingTasks());
-              return checkDependencies(job, added)
-                  .thenCompose(_ -> warnIfUnschedulable(draft))
-                  .thenApply(_ -> new Change(draft, command));
-            });
+        .thenCompose(draft -> {
+          List<JobId> added =
+              draft.spec().after().stream()
+                  .filter(dependency -> !earlier.contains(dependency))
+                  .map(After::job)
+                  .toList();
+          BooksCommand.Update command =
+              new BooksCommand.Update(
+                  job.number(),
+                  base,
+                  draft.spec(),
+                  draft.request().priority(),
+                  changes != null && changes.needsPendingTasks());
+          return checkDependencies(job, added)
+              .thenCompose(_ -> warnIfUnschedulable(draft))
+              .thenApply(_ -> new Change(draft, command));
+        });
   }
 
   /** Returns a warning about the running tasks that keep their earlier time limit. */
@@ -105,15 +104,14 @@ public final class Updates {
     if (limitMillis == update.base().timeLimitMillis()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    return queries.queryHome(
-        view ->
-            join(
-                view.hasOverdueTask(update.job())
-                    ? Optional.of(
-                        "a task has passed its earlier time limit; unless it was suspended for that"
-                            + " long, it is already being terminated")
-                    : Optional.empty(),
-                checkHosts(update, view.hostsOf(update.job()))));
+    return queries.queryHome(view ->
+        join(
+            view.hasOverdueTask(update.job())
+                ? Optional.of(
+                    "a task has passed its earlier time limit; unless it was suspended for that"
+                        + " long, it is already being terminated")
+                : Optional.empty(),
+            checkHosts(update, view.hostsOf(update.job()))));
   }
 
   private Optional<String> checkHosts(BooksCommand.Update update, Set<NodeName> hosts) {
@@ -131,15 +129,11 @@ public final class Updates {
   private CompletableFuture<Void> checkDependencies(JobId job, List<JobId> added) {
     return ClusterQueries.allOf(
             added.stream()
-                .map(
-                    id ->
-                        jobs.find(id.process(ProcessId.SINGLE))
-                            .thenApply(
-                                view ->
-                                    view.orElseThrow(
-                                        () ->
-                                            ApiException.refused(
-                                                "no such job to wait for: " + id))))
+                .map(id ->
+                    jobs.find(id.process(ProcessId.SINGLE))
+                        .thenApply(view ->
+                            view.orElseThrow(
+                                () -> ApiException.refused("no such job to wait for: " + id))))
                 .toList())
         .thenCompose(views -> checkCycle(job, views, new HashSet<>(added)));
   }
@@ -164,18 +158,15 @@ public final class Updates {
     return lookups.isEmpty()
         ? CompletableFuture.completedFuture(null)
         : ClusterQueries.allOf(lookups)
-            .thenCompose(
-                views ->
-                    checkCycle(job, views.stream().flatMap(Optional::stream).toList(), visited));
+            .thenCompose(views ->
+                checkCycle(job, views.stream().flatMap(Optional::stream).toList(), visited));
   }
 
   private CompletableFuture<Void> warnIfUnschedulable(Draft draft) {
     return PlacementPreview.unschedulableReason(queries, draft.spec())
         .exceptionally(failure -> Optional.empty())
-        .thenAccept(
-            reason ->
-                reason.ifPresent(
-                    text -> draft.warn("no node can currently run this job: " + text)));
+        .thenAccept(reason ->
+            reason.ifPresent(text -> draft.warn("no node can currently run this job: " + text)));
   }
 
   private static Optional<String> join(Optional<String> warning, Optional<String> other) {

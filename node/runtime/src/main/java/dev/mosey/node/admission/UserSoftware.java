@@ -170,11 +170,9 @@ final class UserSoftware {
             .toList();
 
     named.stream()
-        .filter(
-            prefix ->
-                targets.stream()
-                    .anyMatch(
-                        target -> target.names().contains(String.valueOf(prefix.getFileName()))))
+        .filter(prefix ->
+            targets.stream()
+                .anyMatch(target -> target.names().contains(String.valueOf(prefix.getFileName()))))
         .forEach(this::addEnvironment);
     // Only conda selects environments by name, and the job needs conda itself for that.
     if (targets.stream().anyMatch(target -> !target.names().isEmpty())) {

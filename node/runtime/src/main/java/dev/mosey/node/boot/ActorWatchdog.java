@@ -25,22 +25,21 @@ final class ActorWatchdog {
    */
   static Behavior<Void> create(
       Map<String, ActorRef<?>> actors, BooleanSupplier shuttingDown, Consumer<String> onFailure) {
-    return Behaviors.setup(
-        context -> {
-          actors.values().forEach(context::watch);
-          return Behaviors.receive(Void.class)
-              .onSignal(
-                  Terminated.class,
-                  terminated -> {
-                    if (shuttingDown.getAsBoolean()) {
-                      return Behaviors.stopped();
-                    }
-                    onFailure.accept(
-                        "the " + nameOf(terminated.getRef(), actors) + " failed: see the log");
-                    return Behaviors.stopped();
-                  })
-              .build();
-        });
+    return Behaviors.setup(context -> {
+      actors.values().forEach(context::watch);
+      return Behaviors.receive(Void.class)
+          .onSignal(
+              Terminated.class,
+              terminated -> {
+                if (shuttingDown.getAsBoolean()) {
+                  return Behaviors.stopped();
+                }
+                onFailure.accept(
+                    "the " + nameOf(terminated.getRef(), actors) + " failed: see the log");
+                return Behaviors.stopped();
+              })
+          .build();
+    });
   }
 
   private static String nameOf(ActorRef<?> actor, Map<String, ActorRef<?>> actors) {

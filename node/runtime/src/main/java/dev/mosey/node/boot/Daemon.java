@@ -460,12 +460,11 @@ final class Daemon {
     if (signal.equals("HUP")) {
       // systemd stops a login session with SIGTERM and SIGHUP, which must count as one request.
       CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS)
-          .execute(
-              () -> {
-                if (!stopRequested.isDone()) {
-                  onSignal("INT");
-                }
-              });
+          .execute(() -> {
+            if (!stopRequested.isDone()) {
+              onSignal("INT");
+            }
+          });
       return;
     }
     Duration drainTimeout =

@@ -109,17 +109,15 @@ final class NodeGuardian {
   /** Creates the guardian, which completes {@code started} with the actors or with its failure. */
   static Behavior<Void> create(
       Node.Dependencies dependencies, Services services, CompletableFuture<NodeActors> started) {
-    return Behaviors.setup(
-        context -> {
-          try {
-            NodeGuardian node = new NodeGuardian(context, dependencies, services);
-            started.complete(
-                new NodeActors(node.home, node.scheduler, node.loadMonitor, node.host));
-          } catch (RuntimeException | Error e) {
-            started.completeExceptionally(e);
-          }
-          return Behaviors.empty();
-        });
+    return Behaviors.setup(context -> {
+      try {
+        NodeGuardian node = new NodeGuardian(context, dependencies, services);
+        started.complete(new NodeActors(node.home, node.scheduler, node.loadMonitor, node.host));
+      } catch (RuntimeException | Error e) {
+        started.completeExceptionally(e);
+      }
+      return Behaviors.empty();
+    });
   }
 
   private NodeGuardian(
@@ -157,28 +155,25 @@ final class NodeGuardian {
   /** Subscribes the actors to each other's updates. */
   private void connectActors() {
     Behavior<Guests> fanOut =
-        Behaviors.receiveMessage(
-            guests -> {
-              scheduler.tell(new Scheduler.GuestsChanged(guests));
-              services.software().pins().setGuests(guests.guests());
-              loadMonitor.tell(new LoadMonitor.GuestsChanged(guests));
-              services.trimmer().onTaskUpdates(guests.guests().size());
-              gpuMonitor.setHasTasks(
-                  guests.guests().stream()
-                      .anyMatch(
-                          guest ->
-                              guest.spec().resources().get(Resources.GPU) > 0
-                                  || guest.spec().resources().exclusive()));
-              services.power().setHasGuests(guests.usedSlots() > 0);
-              return Behaviors.same();
-            });
+        Behaviors.receiveMessage(guests -> {
+          scheduler.tell(new Scheduler.GuestsChanged(guests));
+          services.software().pins().setGuests(guests.guests());
+          loadMonitor.tell(new LoadMonitor.GuestsChanged(guests));
+          services.trimmer().onTaskUpdates(guests.guests().size());
+          gpuMonitor.setHasTasks(
+              guests.guests().stream()
+                  .anyMatch(guest ->
+                      guest.spec().resources().get(Resources.GPU) > 0
+                          || guest.spec().resources().exclusive()));
+          services.power().setHasGuests(guests.usedSlots() > 0);
+          return Behaviors.same();
+        });
     host.tell(new ProcessHost.Watch(spawn(fanOut, "guests")));
     home.tell(
-        new Home.SubscribeToEvents(
-            batch -> {
-              services.events().publish(batch);
-              services.trimmer().onTaskUpdates(batch.size());
-            }));
+        new Home.SubscribeToEvents(batch -> {
+          services.events().publish(batch);
+          services.trimmer().onTaskUpdates(batch.size());
+        }));
     dependencies.cluster().records().subscribe(this::onRecordChanged);
     // A deputy has the home's name but not its disks, so it cannot export files.
     if (!dependencies.deputy()) {
@@ -190,11 +185,10 @@ final class NodeGuardian {
       services
           .software()
           .queue()
-          .onChange(
-              copies -> {
-                loadMonitor.tell(new LoadMonitor.CopiesChanged(copies));
-                services.trimmer().onTaskUpdates(copies.size());
-              });
+          .onChange(copies -> {
+            loadMonitor.tell(new LoadMonitor.CopiesChanged(copies));
+            services.trimmer().onTaskUpdates(copies.size());
+          });
     }
   }
 
@@ -202,17 +196,16 @@ final class NodeGuardian {
   private void onRecordChanged(ClusterRecord before, ClusterRecord after) {
     after
         .forgottenSince(before)
-        .forEach(
-            (node, atMillis) -> {
-              if (node.equals(dependencies.self().node())) {
-                return;
-              }
-              host.tell(new ProcessHost.ForgetHome(node, context.getSystem().ignoreRef()));
-              // A member is evidently running, and will rewrite its row.
-              if (!dependencies.cluster().view().members().contains(node)) {
-                home.tell(new Home.InternalCommand(new BooksCommand.ForgetNode(node, atMillis)));
-              }
-            });
+        .forEach((node, atMillis) -> {
+          if (node.equals(dependencies.self().node())) {
+            return;
+          }
+          host.tell(new ProcessHost.ForgetHome(node, context.getSystem().ignoreRef()));
+          // A member is evidently running, and will rewrite its row.
+          if (!dependencies.cluster().view().members().contains(node)) {
+            home.tell(new Home.InternalCommand(new BooksCommand.ForgetNode(node, atMillis)));
+          }
+        });
   }
 
   private void startUserActivityMonitor() {

@@ -35,12 +35,11 @@ final class ServiceEnvironment {
     System.getenv().keySet().stream()
         .filter(name -> !next.containsKey(name))
         .forEach(SystemCalls::unsetVariable);
-    next.forEach(
-        (name, value) -> {
-          if (!value.equals(System.getenv(name))) {
-            SystemCalls.setVariable(name, value);
-          }
-        });
+    next.forEach((name, value) -> {
+      if (!value.equals(System.getenv(name))) {
+        SystemCalls.setVariable(name, value);
+      }
+    });
   }
 
   static Map<String, String> merge(

@@ -90,14 +90,13 @@ final class StandbyHomes implements AutoCloseable {
       Supplier<String> claimantSupplier,
       Consumer<String> onReclaim) {
     StandbyHomes standbyHomes = new StandbyHomes(settings, () -> null, membership);
-    standbyHomes.schedulePoll(
-        () -> {
-          String claimant = claimantSupplier.get();
-          if (!claimant.isEmpty()) {
-            standbyHomes.timer.shutdown();
-            onReclaim.accept(claimant);
-          }
-        });
+    standbyHomes.schedulePoll(() -> {
+      String claimant = claimantSupplier.get();
+      if (!claimant.isEmpty()) {
+        standbyHomes.timer.shutdown();
+        onReclaim.accept(claimant);
+      }
+    });
     return standbyHomes;
   }
 
@@ -118,18 +117,17 @@ final class StandbyHomes implements AutoCloseable {
         && takeoverDelay.isPositive()
         && settings.roles().contains(NodeSettings.HOME)) {
       SharedStore sharedStore = store.shared().get();
-      standbyHomes.schedulePoll(
-          () -> {
-            for (NodeName home : homesToTakeOver(sharedStore, takeoverDelay, membership.get())) {
-              standbyHomes.takeOver(home);
-            }
-          });
+      standbyHomes.schedulePoll(() -> {
+        for (NodeName home : homesToTakeOver(sharedStore, takeoverDelay, membership.get())) {
+          standbyHomes.takeOver(home);
+        }
+      });
     }
     return standbyHomes;
   }
 
   private void schedulePoll(Runnable poll) {
-    ScheduledFuture<?> unused =
+    ScheduledFuture<?> _ =
         timer.scheduleWithFixedDelay(
             () -> {
               try {

@@ -35,9 +35,8 @@ final class StoreConverter {
               settings.sharing(),
               toDatabase,
               new SecureRandom())
-          .forEach(
-              (category, totals) ->
-                  out.printf("%-10s %8d, %d bytes%n", category, totals.count(), totals.bytes()));
+          .forEach((category, totals) ->
+              out.printf("%-10s %8d, %d bytes%n", category, totals.count(), totals.bytes()));
     } catch (StoreException e) {
       throw new DaemonException(DaemonException.REFUSED, e.getMessage(), e.hint());
     }

@@ -57,10 +57,9 @@ final class Applicants {
   boolean expire(Map<NodeName, String> memberAddresses, long nowMillis) {
     return applicants
         .entrySet()
-        .removeIf(
-            entry ->
-                nowMillis >= entry.getValue().expiryMillis()
-                    || entry.getValue().address().equals(memberAddresses.get(entry.getKey())));
+        .removeIf(entry ->
+            nowMillis >= entry.getValue().expiryMillis()
+                || entry.getValue().address().equals(memberAddresses.get(entry.getKey())));
   }
 
   /**
@@ -70,10 +69,9 @@ final class Applicants {
   Map<String, String> aheadOf(NodeName name, long nowMillis) {
     return applicants.entrySet().stream()
         .takeWhile(entry -> !entry.getKey().equals(name))
-        .filter(
-            entry ->
-                entry.getValue().obstacle() == null
-                    && nowMillis - entry.getValue().sinceMillis() < JOINING_MILLIS)
+        .filter(entry ->
+            entry.getValue().obstacle() == null
+                && nowMillis - entry.getValue().sinceMillis() < JOINING_MILLIS)
         .collect(
             Collectors.toMap(entry -> entry.getKey().value(), entry -> entry.getValue().address()));
   }
@@ -82,10 +80,9 @@ final class Applicants {
   List<Reason> problems() {
     return applicants.entrySet().stream()
         .filter(entry -> entry.getValue().obstacle() != null)
-        .map(
-            entry ->
-                JoinReasons.notAdmitted(
-                    entry.getKey(), entry.getValue().address(), entry.getValue().obstacle()))
+        .map(entry ->
+            JoinReasons.notAdmitted(
+                entry.getKey(), entry.getValue().address(), entry.getValue().obstacle()))
         .toList();
   }
 }

@@ -61,11 +61,10 @@ final class BoundedTermination {
     Executor delayedExecutor =
         CompletableFuture.delayedExecutor(delay.toMillis(), TimeUnit.MILLISECONDS);
     CompletionStage<Done> termination = system.getWhenTerminated();
-    delayedExecutor.execute(
-        () -> {
-          if (!termination.toCompletableFuture().isDone()) {
-            action.run();
-          }
-        });
+    delayedExecutor.execute(() -> {
+      if (!termination.toCompletableFuture().isDone()) {
+        action.run();
+      }
+    });
   }
 }

@@ -80,11 +80,10 @@ public final class ClusterKey {
   public static ClusterKey open(KeyDirectory directory, Runnable beforeGenerate)
       throws IOException {
     KeyMaterial activeKey =
-        directory.readOrMake(
-            () -> {
-              beforeGenerate.run();
-              return generate(Instant.EPOCH);
-            });
+        directory.readOrMake(() -> {
+          beforeGenerate.run();
+          return generate(Instant.EPOCH);
+        });
     return new ClusterKey(directory, new KeyRing<>(activeKey, new TreeSet<>(directory.accepted())));
   }
 

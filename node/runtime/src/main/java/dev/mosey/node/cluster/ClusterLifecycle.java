@@ -267,12 +267,11 @@ public final class ClusterLifecycle {
     BoundedTermination.install(actorSystem, this::onTerminationStuck);
     actorSystem
         .getWhenTerminated()
-        .whenComplete(
-            (done, failure) -> {
-              if (!leaving) {
-                new Thread(() -> rejoin(movesAtStart), "mosd-reboot").start();
-              }
-            });
+        .whenComplete((done, failure) -> {
+          if (!leaving) {
+            new Thread(() -> rejoin(movesAtStart), "mosd-reboot").start();
+          }
+        });
   }
 
   /** Returns the current membership. */
@@ -427,12 +426,11 @@ public final class ClusterLifecycle {
   private List<NodeAddress> seeds() {
     NetworkSettings network = dependencies.settings().network();
     return network.seeds().stream()
-        .map(
-            seed ->
-                seed.host().equals(NodeAddress.AUTO)
-                        || seed.host().equals(network.host()) && seed.port() != network.port()
-                    ? new NodeAddress(endpoints.address().host(), seed.port())
-                    : seed)
+        .map(seed ->
+            seed.host().equals(NodeAddress.AUTO)
+                    || seed.host().equals(network.host()) && seed.port() != network.port()
+                ? new NodeAddress(endpoints.address().host(), seed.port())
+                : seed)
         .toList();
   }
 
@@ -462,33 +460,32 @@ public final class ClusterLifecycle {
             this::firewallOf,
             rejoinDelay,
             dependencies.isRelocated() && !hasBeenMember);
-    return Behaviors.setup(
-        context -> {
-          String selfAddress = Cluster.get(context.getSystem()).selfMember().address().hostPort();
-          context.spawn(
-              dependencies
-                  .transport()
-                  .endpointBehavior(selfAddress.substring(selfAddress.indexOf('@') + 1)),
-              ClusterTransport.ENDPOINT_NAME,
-              ClusterTransport.dispatcher());
-          return Membership.create(
-              new MembershipDependencies(
-                  dependencies.settings().cluster(),
-                  seeds,
-                  dependencies.transport().self(),
-                  endpoints.books(),
-                  dependencies.capabilities(),
-                  endpoints.httpUrl(),
-                  endpoints.streamAddress(),
-                  dependencies.transport(),
-                  probe,
-                  dependencies.key(),
-                  dependencies.records(),
-                  this::updateView,
-                  dependencies.onRefused(),
-                  this::yieldToOtherCluster,
-                  presence));
-        });
+    return Behaviors.setup(context -> {
+      String selfAddress = Cluster.get(context.getSystem()).selfMember().address().hostPort();
+      context.spawn(
+          dependencies
+              .transport()
+              .endpointBehavior(selfAddress.substring(selfAddress.indexOf('@') + 1)),
+          ClusterTransport.ENDPOINT_NAME,
+          ClusterTransport.dispatcher());
+      return Membership.create(
+          new MembershipDependencies(
+              dependencies.settings().cluster(),
+              seeds,
+              dependencies.transport().self(),
+              endpoints.books(),
+              dependencies.capabilities(),
+              endpoints.httpUrl(),
+              endpoints.streamAddress(),
+              dependencies.transport(),
+              probe,
+              dependencies.key(),
+              dependencies.records(),
+              this::updateView,
+              dependencies.onRefused(),
+              this::yieldToOtherCluster,
+              presence));
+    });
   }
 
   private Firewall firewallOf(String name) {

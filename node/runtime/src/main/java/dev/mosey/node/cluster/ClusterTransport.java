@@ -226,26 +226,25 @@ public final class ClusterTransport implements Transport {
    * #ENDPOINT_NAME}. The transport then sends through that actor system.
    */
   Behavior<SerializedEnvelope> endpointBehavior(String address) {
-    return Behaviors.setup(
-        context -> {
-          endpoints.clear();
-          selfAddress = address;
-          system = context.getSystem();
-          return Behaviors.receive(SerializedEnvelope.class)
-              .onMessage(
-                  SerializedEnvelope.class,
-                  serialized -> {
-                    onReceive(serialized);
-                    return Behaviors.same();
-                  })
-              .onSignal(
-                  PostStop.class,
-                  signal -> {
-                    system = null;
-                    return Behaviors.same();
-                  })
-              .build();
-        });
+    return Behaviors.setup(context -> {
+      endpoints.clear();
+      selfAddress = address;
+      system = context.getSystem();
+      return Behaviors.receive(SerializedEnvelope.class)
+          .onMessage(
+              SerializedEnvelope.class,
+              serialized -> {
+                onReceive(serialized);
+                return Behaviors.same();
+              })
+          .onSignal(
+              PostStop.class,
+              signal -> {
+                system = null;
+                return Behaviors.same();
+              })
+          .build();
+    });
   }
 
   /** Returns the endpoint's dispatcher, which is not shared with low-priority work. */

@@ -89,14 +89,13 @@ final class Discovery {
     Set<String> otherSeeds = seeds();
     boolean isSeed = otherSeeds.remove(selfAddress);
     Map<NodeName, JoinPolicy.PeerState> peers = new HashMap<>();
-    replies.forEach(
-        (name, reply) ->
-            peers.put(
-                name,
-                new JoinPolicy.PeerState(
-                    reply.received().hello().inCluster(),
-                    reply.voteValid() && self.equals(reply.received().hello().supports()),
-                    otherSeeds.contains(reply.received().address()))));
+    replies.forEach((name, reply) ->
+        peers.put(
+            name,
+            new JoinPolicy.PeerState(
+                reply.received().hello().inCluster(),
+                reply.voteValid() && self.equals(reply.received().hello().supports()),
+                otherSeeds.contains(reply.received().address()))));
     boolean hasFoundCluster = peers.values().stream().anyMatch(JoinPolicy.PeerState::inCluster);
     if (peers.isEmpty() || hasFoundCluster) {
       electionStartMillis = nowMillis;
@@ -147,13 +146,12 @@ final class Discovery {
     candidates.remove(dependencies.self().node());
     // A new node that is not a seed never founds a cluster, so a vote for it would block the
     // others.
-    candidates.removeIf(
-        name -> {
-          MemberRegistry.ReceivedHello received = replies.get(name).received();
-          return received.hello().members().isEmpty()
-              && !registry.knownMembers().containsKey(name)
-              && !seeds().contains(received.address());
-        });
+    candidates.removeIf(name -> {
+      MemberRegistry.ReceivedHello received = replies.get(name).received();
+      return received.hello().members().isEmpty()
+          && !registry.knownMembers().containsKey(name)
+          && !seeds().contains(received.address());
+    });
     return founderVote.cast(dependencies.self().node(), candidates, nowMillis);
   }
 

@@ -70,10 +70,9 @@ final class KeyMismatchTracker {
   List<Reason> knownNodeReasons(Map<String, NodeName> absentNodes, long nowMillis) {
     lastMismatchMillis
         .entrySet()
-        .removeIf(
-            entry ->
-                !absentNodes.containsKey(entry.getKey())
-                    || nowMillis - entry.getValue() > MEMORY_MILLIS);
+        .removeIf(entry ->
+            !absentNodes.containsKey(entry.getKey())
+                || nowMillis - entry.getValue() > MEMORY_MILLIS);
     return absentNodes.entrySet().stream()
         .filter(node -> lastMismatchMillis.containsKey(node.getKey()))
         .map(node -> JoinReasons.otherKey(node.getValue(), node.getKey()))

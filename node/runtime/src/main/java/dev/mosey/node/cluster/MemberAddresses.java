@@ -27,9 +27,8 @@ final class MemberAddresses {
   MemberAddresses update(Map<NodeName, String> members, long nowMillis) {
     Map<NodeName, Entry> updated = new HashMap<>(entries);
 
-    updated.replaceAll(
-        (_, entry) ->
-            new Entry(entry.address(), Math.min(entry.untilMillis(), nowMillis + RETAINED_MILLIS)));
+    updated.replaceAll((_, entry) ->
+        new Entry(entry.address(), Math.min(entry.untilMillis(), nowMillis + RETAINED_MILLIS)));
     members.forEach((name, address) -> updated.put(name, new Entry(address, Long.MAX_VALUE)));
     return new MemberAddresses(updated);
   }

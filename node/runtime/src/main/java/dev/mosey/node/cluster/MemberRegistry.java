@@ -139,28 +139,27 @@ final class MemberRegistry {
       restore(new RecordStore.Absence(node.name(), node.awaySinceMillis(), node.shutDown()));
     }
     inherited = List.of();
-    store.update(
-        record -> {
-          ClusterRecord updated = record;
-          for (Map.Entry<NodeName, Member> entry : byName().entrySet()) {
-            NodeName name = entry.getKey();
-            if (name.equals(self)) {
-              Set<String> users = reports.activeUsers().get(self);
-              List<String> activeUsers =
-                  users != null
-                      ? List.copyOf(users)
-                      : record.node(self).map(NodeRecord::activeUsers).orElse(null);
-              updated =
-                  updated.withNode(
-                      rowOf(self, entry.getValue(), ownHostName)
-                          .withReports(activeUsers, reports.wake()),
-                      nowMillis);
-            } else if (!unreachable.contains(entry.getValue().uniqueAddress())) {
-              updated = withPeer(updated, name, entry.getValue(), reports, nowMillis);
-            }
-          }
-          return updated;
-        });
+    store.update(record -> {
+      ClusterRecord updated = record;
+      for (Map.Entry<NodeName, Member> entry : byName().entrySet()) {
+        NodeName name = entry.getKey();
+        if (name.equals(self)) {
+          Set<String> users = reports.activeUsers().get(self);
+          List<String> activeUsers =
+              users != null
+                  ? List.copyOf(users)
+                  : record.node(self).map(NodeRecord::activeUsers).orElse(null);
+          updated =
+              updated.withNode(
+                  rowOf(self, entry.getValue(), ownHostName)
+                      .withReports(activeUsers, reports.wake()),
+                  nowMillis);
+        } else if (!unreachable.contains(entry.getValue().uniqueAddress())) {
+          updated = withPeer(updated, name, entry.getValue(), reports, nowMillis);
+        }
+      }
+      return updated;
+    });
   }
 
   private ClusterRecord withPeer(
@@ -193,17 +192,16 @@ final class MemberRegistry {
   List<Hello.AbsentNode> absentNodes() {
     return knownMembers().values().stream()
         .filter(known -> unreachableSinceMillis.containsKey(known.name()))
-        .map(
-            known ->
-                new Hello.AbsentNode(
-                    known.name(),
-                    known.address(),
-                    known.storeId(),
-                    known.hostName(),
-                    known.hostOnly(),
-                    unreachableSinceMillis.get(known.name()),
-                    known.resources(),
-                    shutDown.contains(known.name())))
+        .map(known ->
+            new Hello.AbsentNode(
+                known.name(),
+                known.address(),
+                known.storeId(),
+                known.hostName(),
+                known.hostOnly(),
+                unreachableSinceMillis.get(known.name()),
+                known.resources(),
+                shutDown.contains(known.name())))
         .toList();
   }
 
@@ -219,9 +217,8 @@ final class MemberRegistry {
   void storeAbsences() {
     store.setAbsences(
         absentNodes().stream()
-            .map(
-                node ->
-                    new RecordStore.Absence(node.name(), node.awaySinceMillis(), node.shutDown()))
+            .map(node ->
+                new RecordStore.Absence(node.name(), node.awaySinceMillis(), node.shutDown()))
             .toList());
   }
 
@@ -229,24 +226,22 @@ final class MemberRegistry {
   Map<String, String> reachableAddresses() {
     Map<String, String> addresses = new HashMap<>();
     byName()
-        .forEach(
-            (name, member) -> {
-              if (!name.equals(self) && !unreachable.contains(member.uniqueAddress())) {
-                addresses.put(name.value(), addressOf(member));
-              }
-            });
+        .forEach((name, member) -> {
+          if (!name.equals(self) && !unreachable.contains(member.uniqueAddress())) {
+            addresses.put(name.value(), addressOf(member));
+          }
+        });
     return addresses;
   }
 
   /** Returns the other members that have advertised a capability. */
   Map<NodeName, Address> peersWith(String capability) {
     Map<NodeName, Address> peers = new HashMap<>();
-    hellos.forEach(
-        (name, received) -> {
-          if (received.hello().capabilities().contains(capability)) {
-            pekkoAddressOf(name).ifPresent(address -> peers.put(name, address));
-          }
-        });
+    hellos.forEach((name, received) -> {
+      if (received.hello().capabilities().contains(capability)) {
+        pekkoAddressOf(name).ifPresent(address -> peers.put(name, address));
+      }
+    });
     return peers;
   }
 
@@ -331,11 +326,10 @@ final class MemberRegistry {
     Map<NodeName, String> pending = addresses();
     pending
         .entrySet()
-        .removeIf(
-            entry -> {
-              ReceivedHello lastHello = hellos.get(entry.getKey());
-              return lastHello != null && lastHello.address().equals(entry.getValue());
-            });
+        .removeIf(entry -> {
+          ReceivedHello lastHello = hellos.get(entry.getKey());
+          return lastHello != null && lastHello.address().equals(entry.getValue());
+        });
     return pending;
   }
 
@@ -353,13 +347,12 @@ final class MemberRegistry {
     Map<String, NodeName> namesByAddress = new TreeMap<>();
     Map<NodeName, Member> currentMembers = byName();
     knownMembers()
-        .forEach(
-            (name, knownMember) -> {
-              Member member = currentMembers.get(name);
-              if (member == null || unreachable.contains(member.uniqueAddress())) {
-                namesByAddress.put(knownMember.address(), name);
-              }
-            });
+        .forEach((name, knownMember) -> {
+          Member member = currentMembers.get(name);
+          if (member == null || unreachable.contains(member.uniqueAddress())) {
+            namesByAddress.put(knownMember.address(), name);
+          }
+        });
     return namesByAddress;
   }
 

@@ -176,9 +176,8 @@ public final class Membership {
 
   /** Creates the actor, which starts discovery immediately. */
   public static Behavior<Command> create(MembershipDependencies dependencies) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(timers -> new Membership(dependencies, context, timers).start()));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers -> new Membership(dependencies, context, timers).start()));
   }
 
   private Behavior<Command> start() {
@@ -597,13 +596,12 @@ public final class Membership {
       resetGateIfMembersChanged();
       joinGate
           .advance(nowMillis())
-          .ifPresent(
-              address -> {
-                phase = Phase.YIELDING;
-                dependencies
-                    .onYield()
-                    .accept("the cluster of " + registry.nameAt(address) + " takes precedence");
-              });
+          .ifPresent(address -> {
+            phase = Phase.YIELDING;
+            dependencies
+                .onYield()
+                .accept("the cluster of " + registry.nameAt(address) + " takes precedence");
+          });
     }
   }
 

@@ -98,9 +98,8 @@ public record MembershipView(
   /** True if the node is running, but only another member reaches it. */
   public boolean isRelayed(Node node) {
     return nodes.keySet().stream()
-        .anyMatch(
-            relay ->
-                connectivityProblems.contains(JoinReasons.routeBroken(self, node.name(), relay)));
+        .anyMatch(relay ->
+            connectivityProblems.contains(JoinReasons.routeBroken(self, node.name(), relay)));
   }
 
   /** True if the node answers with another cluster key. */

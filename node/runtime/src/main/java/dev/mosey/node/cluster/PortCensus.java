@@ -23,9 +23,8 @@ final class PortCensus {
       if (checkedMillisByAddress.putIfAbsent(address, nowMillis) == null) {
         Thread.ofVirtual()
             .name("port-check")
-            .start(
-                () ->
-                    closedByAddress.put(address, ReachabilityProbe.connectError(address) != null));
+            .start(() ->
+                closedByAddress.put(address, ReachabilityProbe.connectError(address) != null));
       }
     }
     return addresses.stream().allMatch(address -> closedByAddress.getOrDefault(address, false));

@@ -58,12 +58,11 @@ final class RouteMonitor {
     Duration timeout = LoadAwareFailureDetector.extendForLoad(suspectAfter);
     // Pekko monitors only a few members, so unanswered lease messages also count.
     transport.takeUnanswered(timeout).forEach(table::suspect);
-    peers.forEach(
-        (peer, address) -> {
-          if (detectorOf(address).filter(detector -> detector.isOverdue(timeout)).isPresent()) {
-            table.suspect(peer);
-          }
-        });
+    peers.forEach((peer, address) -> {
+      if (detectorOf(address).filter(detector -> detector.isOverdue(timeout)).isPresent()) {
+        table.suspect(peer);
+      }
+    });
     // The peer has already waited for the normal timeout, so only the extension remains.
     table.suspectUnansweredSince(nowMillis - timeout.minus(suspectAfter).toMillis());
     table.expire(peers.keySet(), nowMillis);

@@ -58,13 +58,12 @@ public final class SubmitterFiles implements JobFiles {
       return CompletableFuture.completedFuture(recent);
     }
     return check(spec, origin)
-        .thenApply(
-            access -> {
-              if (access.mount() != null) {
-                recentMounts.put(key, access);
-              }
-              return access;
-            });
+        .thenApply(access -> {
+          if (access.mount() != null) {
+            recentMounts.put(key, access);
+          }
+          return access;
+        });
   }
 
   private CompletableFuture<Access> check(JobSpec spec, DirectoryOrigin origin) {
@@ -83,20 +82,17 @@ public final class SubmitterFiles implements JobFiles {
                             blockingExecutor)
                     : CompletableFuture.completedFuture(verdict),
             blockingExecutor)
-        .thenCompose(
-            verdict ->
-                ExportRules.toMount(origin.exports(), verdict == Verdict.SAME).isEmpty()
-                    ? CompletableFuture.completedFuture(withoutMount(verdict, origin))
-                    : partners
-                        .get()
-                        .thenComposeAsync(
-                            partnerConfig -> mount(spec, verdict, partnerConfig), blockingExecutor))
-        .exceptionally(
-            failure -> {
-              Throwable cause =
-                  failure instanceof CompletionException ? failure.getCause() : failure;
-              return Access.refused(DirectoryRules.cannotMount(origin, cause.getMessage()));
-            });
+        .thenCompose(verdict ->
+            ExportRules.toMount(origin.exports(), verdict == Verdict.SAME).isEmpty()
+                ? CompletableFuture.completedFuture(withoutMount(verdict, origin))
+                : partners
+                    .get()
+                    .thenComposeAsync(
+                        partnerConfig -> mount(spec, verdict, partnerConfig), blockingExecutor))
+        .exceptionally(failure -> {
+          Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+          return Access.refused(DirectoryRules.cannotMount(origin, cause.getMessage()));
+        });
   }
 
   private String mountObstacle(DirectoryOrigin origin, Partners partnerConfig) {

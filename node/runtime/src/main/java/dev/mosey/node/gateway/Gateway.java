@@ -538,23 +538,20 @@ public final class Gateway {
             + "/finished"
             + (previousImage == null ? "" : "?after=" + previousImage.sha256());
     return api.handle(ApiRequest.get(path).withUser(user))
-        .thenApply(
-            response ->
-                response.status() == 200
-                    ? Json.parse(response.body(), ProcessApi.FinishedImage.class).toResults()
-                    : Optional.empty());
+        .thenApply(response ->
+            response.status() == 200
+                ? Json.parse(response.body(), ProcessApi.FinishedImage.class).toResults()
+                : Optional.empty());
   }
 
   /** Looks up a task's host and finish time. Fails if the task's home does not respond. */
   public CompletionStage<Optional<TaskOutcome>> findOutcome(ProcessId id) {
     return jobs.find(id)
-        .thenApply(
-            task ->
-                task.map(
-                    job ->
-                        new TaskOutcome(
-                            job.host() == null ? null : NodeName.of(job.host()),
-                            job.ended() == null ? 0 : job.ended().toEpochMilli())));
+        .thenApply(task ->
+            task.map(job ->
+                new TaskOutcome(
+                    job.host() == null ? null : NodeName.of(job.host()),
+                    job.ended() == null ? 0 : job.ended().toEpochMilli())));
   }
 
   /**

@@ -92,10 +92,9 @@ public final class CopyNotes {
     return job.options().get(OptionKey.UPSTREAM).orElse(List.of()).stream()
         .filter(other -> !copy.omittedPaths(other).isEmpty())
         .findFirst()
-        .map(
-            other ->
-                "%s.%d, on which the job depends, went without %s"
-                    .formatted(home, other, describe(copy.omittedPaths(other))));
+        .map(other ->
+            "%s.%d, on which the job depends, went without %s"
+                .formatted(home, other, describe(copy.omittedPaths(other))));
   }
 
   private static @Nullable String omissionNote(List<String> paths, boolean isSlurm) {

@@ -171,11 +171,10 @@ public final class Handovers {
   private void update(NodeName home, String copy, UnaryOperator<Grant> change) {
     JsonFile<Grant> file = grantFile(home, copy);
     file.read()
-        .ifPresent(
-            old ->
-                Optional.of(change.apply(old))
-                    .filter(grant -> !grant.equals(old))
-                    .ifPresent(file::write));
+        .ifPresent(old ->
+            Optional.of(change.apply(old))
+                .filter(grant -> !grant.equals(old))
+                .ifPresent(file::write));
   }
 
   /** Lists what {@link #upload} would copy, with the entries of the working directory. */
@@ -247,11 +246,10 @@ public final class Handovers {
   private Grant requireGrant(NodeName home, String copy) throws CopyException {
     return grantFile(home, copy)
         .read()
-        .orElseThrow(
-            () ->
-                new CopyException(
-                    self + " has no record of the files that it handed over",
-                    "save the results with 'mosq results ID --to DIR'"));
+        .orElseThrow(() ->
+            new CopyException(
+                self + " has no record of the files that it handed over",
+                "save the results with 'mosq results ID --to DIR'"));
   }
 
   /** Starts to collect, unless that is under way. */

@@ -155,10 +155,9 @@ final class PendingMisses {
   synchronized Optional<Wait> waitOf(ProcessId id, long nowMillis) {
     expire(nowMillis);
     return byKey.values().stream()
-        .filter(
-            pending ->
-                pending.askedMillis.keySet().stream()
-                    .anyMatch(task -> id.isElement() ? task.equals(id) : task.job() == id.job()))
+        .filter(pending ->
+            pending.askedMillis.keySet().stream()
+                .anyMatch(task -> id.isElement() ? task.equals(id) : task.job() == id.job()))
         .map(pending -> new Wait(pending.path, pending.problem))
         .findFirst();
   }

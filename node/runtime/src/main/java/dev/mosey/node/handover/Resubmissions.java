@@ -88,18 +88,16 @@ public final class Resubmissions {
     CompletableFuture<String> view = new CompletableFuture<>();
     Thread.ofVirtual()
         .name("copy-retry")
-        .start(
-            () -> {
-              try {
-                view.complete(
-                    upload(earlier.user(), earlier.handover(), Transfer.unattended()).view());
-              } catch (IOException e) {
-                view.completeExceptionally(e);
-              } finally {
-                CompletableFuture.delayedExecutor(RESULT_SECONDS, TimeUnit.SECONDS)
-                    .execute(() -> uploads.remove(file, view));
-              }
-            });
+        .start(() -> {
+          try {
+            view.complete(upload(earlier.user(), earlier.handover(), Transfer.unattended()).view());
+          } catch (IOException e) {
+            view.completeExceptionally(e);
+          } finally {
+            CompletableFuture.delayedExecutor(RESULT_SECONDS, TimeUnit.SECONDS)
+                .execute(() -> uploads.remove(file, view));
+          }
+        });
     return view;
   }
 

@@ -280,9 +280,8 @@ public final class StoredCopies {
     if (cluster.isReachable(origin) && copy.misses().pollNotice(StoredCopy.now())) {
       cluster
           .send(origin, CopyCluster.Notice.FILES_NEEDED, id)
-          .thenAccept(
-              refusal ->
-                  refusal.ifPresent(text -> copy.misses().onRefusal(text, StoredCopy.now())));
+          .thenAccept(refusal ->
+              refusal.ifPresent(text -> copy.misses().onRefusal(text, StoredCopy.now())));
     }
   }
 

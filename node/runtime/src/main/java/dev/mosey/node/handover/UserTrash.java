@@ -52,13 +52,12 @@ public final class UserTrash {
   private List<Item> run(String user, CopyRequest.Task task) throws IOException {
     return CopyEvents.items(
             helpers.runAlone(user, new CopyRequest(self.value(), directoryOf(user), task)))
-        .map(
-            item ->
-                new Item(
-                    item.text(0),
-                    item.number(1),
-                    item.text(2),
-                    Trash.timeOf(item.text(2)).orElseThrow()))
+        .map(item ->
+            new Item(
+                item.text(0),
+                item.number(1),
+                item.text(2),
+                Trash.timeOf(item.text(2)).orElseThrow()))
         .toList();
   }
 

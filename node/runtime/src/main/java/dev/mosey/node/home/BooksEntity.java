@@ -202,12 +202,11 @@ final class BooksEntity
         outcome.error() == null
             ? snapshots.deleteBefore(outcome.metadata())
             : CompletableFuture.failedFuture(outcome.error());
-    trim.whenComplete(
-        (_, error) -> {
-          if (error != null) {
-            LOG.warn("event=snapshot-failed why=\"{}\"", error.getMessage());
-          }
-          home.tell(notification);
-        });
+    trim.whenComplete((_, error) -> {
+      if (error != null) {
+        LOG.warn("event=snapshot-failed why=\"{}\"", error.getMessage());
+      }
+      home.tell(notification);
+    });
   }
 }

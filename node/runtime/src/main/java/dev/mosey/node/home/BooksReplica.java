@@ -82,11 +82,10 @@ final class BooksReplica {
 
   /** Creates the replica, which defers all requests until the job records are opened. */
   static Behavior<Command> create(HomeDependencies dependencies) {
-    return Behaviors.setup(
-        context -> {
-          BooksReplica replica = new BooksReplica(dependencies);
-          return Behaviors.receive(Command.class).onAnyMessage(replica::receive).build();
-        });
+    return Behaviors.setup(context -> {
+      BooksReplica replica = new BooksReplica(dependencies);
+      return Behaviors.receive(Command.class).onAnyMessage(replica::receive).build();
+    });
   }
 
   private Behavior<Command> receive(Command command) {

@@ -72,9 +72,8 @@ final class EffectRunner {
   /** Completes the start orders of tasks that differ within their job, which may read a blob. */
   CompletableFuture<List<HomeEffect>> prepare(List<HomeEffect> effects) {
     return effects.stream()
-            .anyMatch(
-                effect ->
-                    effect instanceof HomeEffect.SendOrders send && needsEntries(send.orders()))
+            .anyMatch(effect ->
+                effect instanceof HomeEffect.SendOrders send && needsEntries(send.orders()))
         ? CompletableFuture.supplyAsync(
             () -> effects.stream().flatMap(this::expand).toList(), entryReader)
         : CompletableFuture.completedFuture(effects);
@@ -147,18 +146,17 @@ final class EffectRunner {
         isLocal
             ? CompletableFuture.supplyAsync(() -> Optional.of(history.dependencyOutcome(job)))
             : queryRemoteDependency(job);
-    response.whenComplete(
-        (outcome, failure) -> {
-          if (failure != null) {
-            LOG.debug("event=dependency-unknown job={}", job, failure);
-          } else if (outcome.isPresent()) {
-            if (outcome.get().started() == null) {
-              unresolvedJobs.remove(job);
-            }
-            commandSink.accept(outcome.get());
-          }
-          queriesInFlight.remove(job);
-        });
+    response.whenComplete((outcome, failure) -> {
+      if (failure != null) {
+        LOG.debug("event=dependency-unknown job={}", job, failure);
+      } else if (outcome.isPresent()) {
+        if (outcome.get().started() == null) {
+          unresolvedJobs.remove(job);
+        }
+        commandSink.accept(outcome.get());
+      }
+      queriesInFlight.remove(job);
+    });
   }
 
   /**
@@ -215,11 +213,10 @@ final class EffectRunner {
           .peers()
           .fetcher()
           .fetch(List.of(image.at()), image.blob())
-          .whenComplete(
-              (_, failure) -> {
-                reservation.close();
-                space.charge(failure == null && fetch.isBudgeted() ? bytes : 0);
-              });
+          .whenComplete((_, failure) -> {
+            reservation.close();
+            space.charge(failure == null && fetch.isBudgeted() ? bytes : 0);
+          });
     } catch (StoreException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -233,7 +230,7 @@ final class EffectRunner {
                 blob,
                 "input-damaged job=" + new JobId(dependencies.name(), job),
                 reason -> new BooksCommand.InputLost(job, blob))
-            .whenComplete((unused, failure) -> checksInFlight.remove(input));
+            .whenComplete((_, failure) -> checksInFlight.remove(input));
       }
     }
   }
@@ -246,19 +243,18 @@ final class EffectRunner {
    */
   private CompletableFuture<Void> verifyBlob(
       Blob blob, String event, Function<String, BooksCommand> lossCommand) {
-    return CompletableFuture.runAsync(
-        () -> {
-          for (Blob link : dependencies.blobs().chainOf(blob)) {
-            String corruption = findCorruption(link);
-            if (corruption != null) {
-              LOG.warn("event={} why=\"{}\"", event, corruption);
-              // Otherwise a new upload with the same hash would be skipped as a duplicate.
-              dependencies.blobs().delete(link.sha256());
-              commandSink.accept(lossCommand.apply(corruption));
-              return;
-            }
-          }
-        });
+    return CompletableFuture.runAsync(() -> {
+      for (Blob link : dependencies.blobs().chainOf(blob)) {
+        String corruption = findCorruption(link);
+        if (corruption != null) {
+          LOG.warn("event={} why=\"{}\"", event, corruption);
+          // Otherwise a new upload with the same hash would be skipped as a duplicate.
+          dependencies.blobs().delete(link.sha256());
+          commandSink.accept(lossCommand.apply(corruption));
+          return;
+        }
+      }
+    });
   }
 
   /**

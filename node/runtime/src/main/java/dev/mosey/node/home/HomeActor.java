@@ -142,12 +142,10 @@ final class HomeActor {
   }
 
   static Behavior<Home.Command> create(HomeDependencies dependencies) {
-    return Behaviors.setup(
-        context -> {
-          context.setLoggerName(Home.class);
-          return Behaviors.withTimers(
-              timers -> new HomeActor(context, timers, dependencies).start());
-        });
+    return Behaviors.setup(context -> {
+      context.setLoggerName(Home.class);
+      return Behaviors.withTimers(timers -> new HomeActor(context, timers, dependencies).start());
+    });
   }
 
   private Behavior<Home.Command> start() {

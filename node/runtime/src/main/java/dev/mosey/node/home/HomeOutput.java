@@ -163,32 +163,30 @@ final class HomeOutput {
     JobSpec spec = delivery.spec();
     boolean isSlurmJob = spec.slurm() != null;
 
-    copyExecutor.execute(
-        () -> {
-          OutputCopies.CopyResult result;
-          try {
-            String failure =
-                isSlurmJob
-                    ? slurmFiles.finish(
-                        delivery.process(), spec, delivery.outcome(), delivery.exit())
-                    : null;
-            earlyResults.stopDelivery(delivery.process());
-            result = copies.copy(copyRequest(delivery)).withFailure(failure);
-            earlyResults.deleteStaleFiles(
-                delivery.process(), result.filesDelivered() ? delivery.files() : null);
-          } catch (RuntimeException e) {
-            LOG.error("event=not-delivered id={}", delivery.process(), e);
-            result =
-                new OutputCopies.CopyResult(
-                    "cannot copy the output: " + e, /* filesDelivered= */ false);
-          }
-          commandSink.accept(
-              new BooksCommand.Delivered(
-                  delivery.process(),
-                  delivery.incarnation(),
-                  result.failure(),
-                  result.filesDelivered()));
-        });
+    copyExecutor.execute(() -> {
+      OutputCopies.CopyResult result;
+      try {
+        String failure =
+            isSlurmJob
+                ? slurmFiles.finish(delivery.process(), spec, delivery.outcome(), delivery.exit())
+                : null;
+        earlyResults.stopDelivery(delivery.process());
+        result = copies.copy(copyRequest(delivery)).withFailure(failure);
+        earlyResults.deleteStaleFiles(
+            delivery.process(), result.filesDelivered() ? delivery.files() : null);
+      } catch (RuntimeException e) {
+        LOG.error("event=not-delivered id={}", delivery.process(), e);
+        result =
+            new OutputCopies.CopyResult(
+                "cannot copy the output: " + e, /* filesDelivered= */ false);
+      }
+      commandSink.accept(
+          new BooksCommand.Delivered(
+              delivery.process(),
+              delivery.incarnation(),
+              result.failure(),
+              result.filesDelivered()));
+    });
   }
 
   private OutputCopies.CopyRequest copyRequest(HomeEffect.Deliver delivery) {

@@ -195,12 +195,11 @@ public final class HomeView {
   public Optional<NumberedJob> jobAtOrBelow(int number) {
     Stream<NumberedJob> recorded =
         Stream.ofNullable(books.jobAtOrBelow(number))
-            .map(
-                job ->
-                    new NumberedJob(
-                        new JobId(books.home(), job.number()),
-                        job.spec().number(),
-                        job.spec().array()));
+            .map(job ->
+                new NumberedJob(
+                    new JobId(books.home(), job.number()),
+                    job.spec().number(),
+                    job.spec().array()));
     Stream<NumberedJob> unprojected =
         unprojectedRows.values().stream()
             .flatMap(rows -> RowBatch.jobRowsOf(rows).stream())
@@ -271,10 +270,9 @@ public final class HomeView {
         .flatMap(List::stream)
         .filter(HistoryRow::hasWaiters)
         .map(HistoryRow::id)
-        .anyMatch(
-            id ->
-                id.jobId().number() == jobNumber
-                    && (taskIndex == ProcessId.SINGLE || id.task() == taskIndex));
+        .anyMatch(id ->
+            id.jobId().number() == jobNumber
+                && (taskIndex == ProcessId.SINGLE || id.task() == taskIndex));
   }
 
   private JobView task(Job job, int position) {
@@ -466,10 +464,9 @@ public final class HomeView {
   /** Returns the first unfinished tasks in the requested states, without visiting the others. */
   private int[] positionsToList(Job job, HomeQuery query, int firstPosition, int max) {
     return view.tasksByState(job, now).entrySet().stream()
-        .filter(
-            tasks ->
-                !tasks.getKey().isEnd()
-                    && (query.states().isEmpty() || query.states().contains(tasks.getKey())))
+        .filter(tasks ->
+            !tasks.getKey().isEnd()
+                && (query.states().isEmpty() || query.states().contains(tasks.getKey())))
         .flatMap(tasks -> tasks.getValue().ranges().stream())
         .sorted(Comparator.comparingInt(Run::from))
         .flatMapToInt(
@@ -636,11 +633,10 @@ public final class HomeView {
     return job != null
         && job.taskStates().stream()
             .filter(TaskState::isPlaced)
-            .anyMatch(
-                task -> {
-                  long limitMillis = job.specOf(task.position()).timeLimitMillis();
-                  return limitMillis > 0
-                      && view.usedLimitMillis(job, task.position(), now) >= limitMillis;
-                });
+            .anyMatch(task -> {
+              long limitMillis = job.specOf(task.position()).timeLimitMillis();
+              return limitMillis > 0
+                  && view.usedLimitMillis(job, task.position(), now) >= limitMillis;
+            });
   }
 }

@@ -20,13 +20,12 @@ final class PeerTables {
         self == null ? previous.localMachine() : machineOf(self),
         view.nodes().values().stream()
             .filter(node -> !node.name().equals(view.self()))
-            .map(
-                node ->
-                    new PeerTable.Peer(
-                        node.name(),
-                        machineOf(node),
-                        view.member() && node.reachable(),
-                        supportOf(node)))
+            .map(node ->
+                new PeerTable.Peer(
+                    node.name(),
+                    machineOf(node),
+                    view.member() && node.reachable(),
+                    supportOf(node)))
             .toList());
   }
 

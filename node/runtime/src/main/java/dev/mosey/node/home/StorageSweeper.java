@@ -201,17 +201,16 @@ final class StorageSweeper implements AutoCloseable {
     }
     HistoryStore history = dependencies.storage().history().get();
     long[] excessBytes = {output.bytes() - output.bytesMax() / 5 * 3};
-    history.visitByEndTime(
-        processId -> {
-          long size =
-              output.state(processId, OutputStore.STDOUT).size()
-                  + output.state(processId, OutputStore.STDERR).size();
-          if (size > 0 && !references.startedTasks().contains(processId)) {
-            oldestTasks.add(processId);
-            excessBytes[0] -= size;
-          }
-          return excessBytes[0] > 0;
-        });
+    history.visitByEndTime(processId -> {
+      long size =
+          output.state(processId, OutputStore.STDOUT).size()
+              + output.state(processId, OutputStore.STDERR).size();
+      if (size > 0 && !references.startedTasks().contains(processId)) {
+        oldestTasks.add(processId);
+        excessBytes[0] -= size;
+      }
+      return excessBytes[0] > 0;
+    });
     LOG.info("event=output-crowded bytes={} deleted-of={}", output.bytes(), oldestTasks.size());
     oldestTasks.forEach(
         processId -> history.get(processId).ifPresent(entry -> noteOutputDeleted(history, entry)));
@@ -225,11 +224,10 @@ final class StorageSweeper implements AutoCloseable {
     CompletableFuture<Void> write =
         history.replace(
             entry, HistoryRow.entryOf(entry.processId(), entry.endedAtMillis(), updatedJob));
-    write.exceptionally(
-        e -> {
-          LOG.warn("event=note-not-written process={}", entry.processId(), e);
-          return null;
-        });
+    write.exceptionally(e -> {
+      LOG.warn("event=note-not-written process={}", entry.processId(), e);
+      return null;
+    });
   }
 
   private static String appendNote(JobView job, String note) {

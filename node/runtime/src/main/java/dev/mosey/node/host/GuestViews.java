@@ -140,13 +140,12 @@ final class GuestViews {
       HostMachine machine, Set<NodeName> homes, long bootMillis) {
     return machine.allGuests().stream()
         .filter(guest -> homes.contains(guest.id().home()))
-        .map(
-            guest ->
-                new ProcessHost.GuestStatus(
-                    guest,
-                    guest.bodyThere() && machine.isSuspendedForOwner(guest),
-                    guest.isSuspendedForHome(bootMillis),
-                    machine.isBlocked(guest)))
+        .map(guest ->
+            new ProcessHost.GuestStatus(
+                guest,
+                guest.bodyThere() && machine.isSuspendedForOwner(guest),
+                guest.isSuspendedForHome(bootMillis),
+                machine.isBlocked(guest)))
         .toList();
   }
 

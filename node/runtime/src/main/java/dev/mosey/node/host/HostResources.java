@@ -62,10 +62,9 @@ final class HostResources {
       machine.incomingMigrations().forEach(arrival -> presentIds.add(arrival.id()));
       returnedAtNanos
           .entrySet()
-          .removeIf(
-              offer ->
-                  !presentIds.contains(offer.getKey())
-                      && System.nanoTime() - offer.getValue() > OFFER_RETENTION_NANOS);
+          .removeIf(offer ->
+              !presentIds.contains(offer.getKey())
+                  && System.nanoTime() - offer.getValue() > OFFER_RETENTION_NANOS);
     }
     code.retain(machine.allGuests().stream().map(Guest::id).collect(Collectors.toSet())::contains);
     return GuestViews.of(machine, changeRate, diskFull, this::fileUse, code);
@@ -89,20 +88,19 @@ final class HostResources {
     if (!isCheckingDisk.compareAndSet(false, true)) {
       return;
     }
-    blockingExecutor.execute(
-        () -> {
-          try {
-            boolean isFull = !dependencies.blobs().hasSpace();
-            if (isFull == diskFull) {
-              return;
-            }
-            LOG.warn("event={}", isFull ? "disk-full guests=none" : "disk-has-room");
-            diskFull = isFull;
-            onChange.run();
-          } finally {
-            isCheckingDisk.set(false);
-          }
-        });
+    blockingExecutor.execute(() -> {
+      try {
+        boolean isFull = !dependencies.blobs().hasSpace();
+        if (isFull == diskFull) {
+          return;
+        }
+        LOG.warn("event={}", isFull ? "disk-full guests=none" : "disk-has-room");
+        diskFull = isFull;
+        onChange.run();
+      } finally {
+        isCheckingDisk.set(false);
+      }
+    });
   }
 
   /**

@@ -42,9 +42,8 @@ final class IncomingOffers {
     if (pendingOffers.put(offer.id(), input) == null) {
       receiver
           .examineOffer(source, offer)
-          .handle(
-              (refusal, failure) ->
-                  failure == null ? refusal : Optional.of(ErrorMessages.of(failure)))
+          .handle((refusal, failure) ->
+              failure == null ? refusal : Optional.of(ErrorMessages.of(failure)))
           .thenAccept(refusal -> actor.execute(() -> onPrepared(offer.id(), refusal)));
     }
   }

@@ -139,11 +139,10 @@ final class MigrationReceiver {
         .orTimeout(
             dependencies.guestSettings().offerTimeoutMillis() * 3 / 4 + preCopyMillis,
             TimeUnit.MILLISECONDS)
-        .handle(
-            (_, failure) ->
-                check
-                    .getNow(Optional.of("the node is still checking the job's working directory"))
-                    .or(() -> Optional.ofNullable(missingBlobsReason(offer.spec(), failure))));
+        .handle((_, failure) ->
+            check
+                .getNow(Optional.of("the node is still checking the job's working directory"))
+                .or(() -> Optional.ofNullable(missingBlobsReason(offer.spec(), failure))));
   }
 
   /**
@@ -165,11 +164,10 @@ final class MigrationReceiver {
     return workloads
         .prefetch(offer.id(), offer.spec())
         .thenCombine(baseImages.preCopy(source, offer), (worker, base) -> base)
-        .thenCompose(
-            base ->
-                base == null || dependencies.users() != Users.SINGLE_USER
-                    ? CompletableFuture.completedFuture(null)
-                    : workloads.readAhead(offer.id(), base));
+        .thenCompose(base ->
+            base == null || dependencies.users() != Users.SINGLE_USER
+                ? CompletableFuture.completedFuture(null)
+                : workloads.readAhead(offer.id(), base));
   }
 
   /** Fetches the base of the incremental image that will follow. */
@@ -218,19 +216,18 @@ final class MigrationReceiver {
               request.id(), request.incarnation(), RefusalCode.NOT_ABLE, obstacle));
     }
     return fetch(request.id(), request.from(), image, request.inline())
-        .handle(
-            (ignored, failure) -> {
-              if (failure != null) {
-                WorkloadEvent.Refused refusal = WorkloadEvent.Refused.ofPreparation(failure);
-                return new HostInput.ImageFetchFailed(
-                    request.id(), request.incarnation(), refusal.code(), refusal.reason());
-              }
-              workloads.readAhead(request.id(), image);
-              return new HostInput.ImageFetched(
-                  request.id(),
-                  request.incarnation(),
-                  image.copiedTo(dependencies.transport().self().node()));
-            });
+        .handle((ignored, failure) -> {
+          if (failure != null) {
+            WorkloadEvent.Refused refusal = WorkloadEvent.Refused.ofPreparation(failure);
+            return new HostInput.ImageFetchFailed(
+                request.id(), request.incarnation(), refusal.code(), refusal.reason());
+          }
+          workloads.readAhead(request.id(), image);
+          return new HostInput.ImageFetched(
+              request.id(),
+              request.incarnation(),
+              image.copiedTo(dependencies.transport().self().node()));
+        });
   }
 
   private CompletionStage<Blob> fetch(

@@ -43,10 +43,9 @@ final class MigrationRequests {
     return workloadFactory.homeAllowances().of(id.home()).isPresent()
         && machine.allGuests().stream()
             .filter(guest -> guest.id().equals(id) && guest.phase() == Guest.Phase.RUNNING)
-            .anyMatch(
-                guest ->
-                    guest.spec().movesAsItIs()
-                        && dependencies.settings().direct().appliesTo(guest.estimatedBytes()));
+            .anyMatch(guest ->
+                guest.spec().movesAsItIs()
+                    && dependencies.settings().direct().appliesTo(guest.estimatedBytes()));
   }
 
   void onFinished(HostEffect.MigrationFinished result) {

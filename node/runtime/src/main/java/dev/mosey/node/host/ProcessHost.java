@@ -322,13 +322,11 @@ public final class ProcessHost {
 
   /** Creates the actor. Leftover processes of earlier sessions must already be gone. */
   public static Behavior<Command> create(HostDependencies dependencies) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(
-                timers -> {
-                  context.setLoggerName(ProcessHost.class);
-                  return new ProcessHost(context, timers, dependencies).initialize();
-                }));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers -> {
+          context.setLoggerName(ProcessHost.class);
+          return new ProcessHost(context, timers, dependencies).initialize();
+        }));
   }
 
   private Behavior<Command> initialize() {
@@ -390,70 +388,67 @@ public final class ProcessHost {
   }
 
   private Behavior<Command> running(Capacity capacity) {
-    return Behaviors.receiveMessage(
-        message -> {
-          switch (message) {
-            case Received received -> onEnvelope(received.envelope());
-            case MachineInput wrapper -> handle(wrapper.input());
-            case TimerTick ignored -> tick();
-            case Continuation(var action) -> action.run();
-            case GuestAdopted ignored -> {
-              pendingAdoptions--;
-              resumeKeeperIfAllAdopted();
-            }
-            case ReportNow report -> {
-              batchTimers.onReceived(report);
-              report(report.home());
-            }
-            case NotifyWatchers ignored -> notifyWatchers();
-            case GuestActorStopped stopped -> onGuestActorStopped(stopped);
-            case MoveOut move -> handle(migrations.begin(move));
-            case ModeChanged changed -> {
-              mode = changed.mode();
-              handle(new HostInput.CapacityChanged(capacity, mode));
-              notifyWatchers(); // A drain must see the tasks that have just started.
-            }
-            case OwnerActivityChanged(var ownerActive) ->
-                handle(new HostInput.OwnerActivityChanged(ownerActive));
-            case MemberChanged changed -> onMemberChanged(changed);
-            case Watch watch -> {
-              watchers.add(watch.watcher());
-              watch.watcher().tell(resources.view(machine));
-            }
-            case BlobsInUse query -> query.replyTo().tell(blobsInUse());
-            case ListGuests(var homes, var replyTo) ->
-                StatusQueries.answer(
-                    replyTo,
-                    () -> GuestViews.list(machine, homes, dependencies.bootClock().millis()));
-            case ReadOutput query ->
-                StatusQueries.answer(
-                    query.replyTo(), () -> GuestViews.readOutput(machine, outboxes, query));
-            case CancelGuests request -> cancel(request);
-            case Freeze(var id, var frozenBy) -> handle(new HostInput.Freeze(id, frozenBy));
-            case ReserveCapacity(var request) -> handle(new HostInput.ReservationChanged(request));
-            case ForgetHome(var home, var replyTo) -> {
-              handle(new HostInput.HomeForgotten(home));
-              dependencies.attachments().setReachable(home, true);
-              replyTo.tell(dependencies.stateStore().flush());
-            }
-            case SupersedeBooks(var books, var replyTo) ->
-                replyTo.tell(forgetSupersededBooks(books));
-            case ShutDown shutDown -> shutDown(capacity, shutDown.replyTo());
-            case HandOver request -> {
-              handle(
-                  new HostInput.HandOver(
-                      InterruptionReasons.DAEMON_RESTART, request.takeoverTimeout().toMillis()));
-              handover.begin(request, this::stopIdleHelpers);
-            }
-            case HostHandover.Step step -> {
-              if (handover.onStep(step)) {
-                return onHandedOver();
-              }
-            }
-            case Internal other -> context.getLog().warn("event=unknown-message {}", other);
+    return Behaviors.receiveMessage(message -> {
+      switch (message) {
+        case Received received -> onEnvelope(received.envelope());
+        case MachineInput wrapper -> handle(wrapper.input());
+        case TimerTick ignored -> tick();
+        case Continuation(var action) -> action.run();
+        case GuestAdopted ignored -> {
+          pendingAdoptions--;
+          resumeKeeperIfAllAdopted();
+        }
+        case ReportNow report -> {
+          batchTimers.onReceived(report);
+          report(report.home());
+        }
+        case NotifyWatchers ignored -> notifyWatchers();
+        case GuestActorStopped stopped -> onGuestActorStopped(stopped);
+        case MoveOut move -> handle(migrations.begin(move));
+        case ModeChanged changed -> {
+          mode = changed.mode();
+          handle(new HostInput.CapacityChanged(capacity, mode));
+          notifyWatchers(); // A drain must see the tasks that have just started.
+        }
+        case OwnerActivityChanged(var ownerActive) ->
+            handle(new HostInput.OwnerActivityChanged(ownerActive));
+        case MemberChanged changed -> onMemberChanged(changed);
+        case Watch watch -> {
+          watchers.add(watch.watcher());
+          watch.watcher().tell(resources.view(machine));
+        }
+        case BlobsInUse query -> query.replyTo().tell(blobsInUse());
+        case ListGuests(var homes, var replyTo) ->
+            StatusQueries.answer(
+                replyTo, () -> GuestViews.list(machine, homes, dependencies.bootClock().millis()));
+        case ReadOutput query ->
+            StatusQueries.answer(
+                query.replyTo(), () -> GuestViews.readOutput(machine, outboxes, query));
+        case CancelGuests request -> cancel(request);
+        case Freeze(var id, var frozenBy) -> handle(new HostInput.Freeze(id, frozenBy));
+        case ReserveCapacity(var request) -> handle(new HostInput.ReservationChanged(request));
+        case ForgetHome(var home, var replyTo) -> {
+          handle(new HostInput.HomeForgotten(home));
+          dependencies.attachments().setReachable(home, true);
+          replyTo.tell(dependencies.stateStore().flush());
+        }
+        case SupersedeBooks(var books, var replyTo) -> replyTo.tell(forgetSupersededBooks(books));
+        case ShutDown shutDown -> shutDown(capacity, shutDown.replyTo());
+        case HandOver request -> {
+          handle(
+              new HostInput.HandOver(
+                  InterruptionReasons.DAEMON_RESTART, request.takeoverTimeout().toMillis()));
+          handover.begin(request, this::stopIdleHelpers);
+        }
+        case HostHandover.Step step -> {
+          if (handover.onStep(step)) {
+            return onHandedOver();
           }
-          return Behaviors.same();
-        });
+        }
+        case Internal other -> context.getLog().warn("event=unknown-message {}", other);
+      }
+      return Behaviors.same();
+    });
   }
 
   private void onMemberChanged(MemberChanged changed) {

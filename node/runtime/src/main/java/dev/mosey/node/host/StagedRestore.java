@@ -79,12 +79,11 @@ final class StagedRestore {
             && fetched.moveNumber() == migration.moveNumber();
     if (belongs) {
       migration = fetched;
-      workload.thenAccept(
-          command -> {
-            if (command != null) {
-              command.restoreReceived(fetched.image());
-            }
-          });
+      workload.thenAccept(command -> {
+        if (command != null) {
+          command.restoreReceived(fetched.image());
+        }
+      });
     }
     return belongs;
   }
@@ -119,13 +118,11 @@ final class StagedRestore {
 
   /** Returns a result whose workload is the restored program. */
   CompletableFuture<ProcessCommand.Ready> ready() {
-    return workload.thenApply(
-        command ->
-            ProcessCommand.Ready.of(
-                events -> {
-                  setOwner(events);
-                  return command;
-                }));
+    return workload.thenApply(command ->
+        ProcessCommand.Ready.of(events -> {
+          setOwner(events);
+          return command;
+        }));
   }
 
   private synchronized void setOwner(Consumer<WorkloadEvent> events) {
@@ -144,10 +141,9 @@ final class StagedRestore {
     if (channel != null) {
       channel.close();
     }
-    return workload.thenCompose(
-        command ->
-            command == null || hasOwner()
-                ? CompletableFuture.completedFuture(null)
-                : command.discardCompletely());
+    return workload.thenCompose(command ->
+        command == null || hasOwner()
+            ? CompletableFuture.completedFuture(null)
+            : command.discardCompletely());
   }
 }

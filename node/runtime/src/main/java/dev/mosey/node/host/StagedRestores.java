@@ -41,14 +41,13 @@ final class StagedRestores {
     CompletableFuture<HostInput> failed = new CompletableFuture<>();
     begin(new StagedRestore(migration, channel))
         .result()
-        .thenAccept(
-            failure -> {
-              channel.close();
-              if (failure != null) {
-                LOG.info("event=memory-not-received id={} reason=\"{}\"", migration.id(), failure);
-                failed.complete(new HostInput.ReceivingFailed(migration));
-              }
-            });
+        .thenAccept(failure -> {
+          channel.close();
+          if (failure != null) {
+            LOG.info("event=memory-not-received id={} reason=\"{}\"", migration.id(), failure);
+            failed.complete(new HostInput.ReceivingFailed(migration));
+          }
+        });
     return failed;
   }
 
@@ -85,13 +84,12 @@ final class StagedRestores {
     cleanUps.values().removeIf(CompletableFuture::isDone);
     restores.values().removeIf(StagedRestore::hasOwner);
     Map.copyOf(restores)
-        .forEach(
-            (id, restore) -> {
-              Guest guest = machine.guest(id, restore.expectedStart().incarnation());
-              if (!machine.hasIncomingMigration(id) && !restore.canBecome(guest)) {
-                discard(id);
-              }
-            });
+        .forEach((id, restore) -> {
+          Guest guest = machine.guest(id, restore.expectedStart().incarnation());
+          if (!machine.hasIncomingMigration(id) && !restore.canBecome(guest)) {
+            discard(id);
+          }
+        });
   }
 
   private CompletableFuture<Void> discard(ProcessId id) {

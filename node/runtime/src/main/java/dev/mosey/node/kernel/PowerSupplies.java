@@ -23,10 +23,8 @@ public record PowerSupplies(Path root) {
   public boolean isOnBattery() {
     return hasBattery()
         && supplies()
-            .noneMatch(
-                supply ->
-                    !read(supply, "type").equals("Battery")
-                        && read(supply, "online").matches("[12]"));
+            .noneMatch(supply ->
+                !read(supply, "type").equals("Battery") && read(supply, "online").matches("[12]"));
   }
 
   private Stream<File> supplies() {

@@ -46,17 +46,16 @@ final class AmdGpus {
   Map<String, GpuReading> read() {
     Map<String, GpuReading> readings = new HashMap<>();
     deviceDirectories()
-        .forEach(
-            (gpu, device) ->
-                readings.put(
-                    Objects.toString(gpu.id(), Integer.toString(gpu.index())),
-                    new GpuReading(
-                        gpu.index(),
-                        DriverFiles.number(readText(device.resolve("gpu_busy_percent"))),
-                        megabytes(device.resolve("mem_info_vram_used")),
-                        megabytes(device.resolve("mem_info_vram_total")),
-                        /* outsideMb= */ 0,
-                        /* tasksMb= */ 0)));
+        .forEach((gpu, device) ->
+            readings.put(
+                Objects.toString(gpu.id(), Integer.toString(gpu.index())),
+                new GpuReading(
+                    gpu.index(),
+                    DriverFiles.number(readText(device.resolve("gpu_busy_percent"))),
+                    megabytes(device.resolve("mem_info_vram_used")),
+                    megabytes(device.resolve("mem_info_vram_total")),
+                    /* outsideMb= */ 0,
+                    /* tasksMb= */ 0)));
     return readings;
   }
 

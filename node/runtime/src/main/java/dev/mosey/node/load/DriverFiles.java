@@ -24,7 +24,7 @@ final class DriverFiles {
       return List.of();
     }
     entries.sort(
-        Comparator.comparing((Path entry) -> entry.getFileName().toString().length())
+        Comparator.comparingInt((Path entry) -> entry.getFileName().toString().length())
             .thenComparing(Comparator.naturalOrder()));
     return entries;
   }

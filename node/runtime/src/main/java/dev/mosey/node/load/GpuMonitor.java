@@ -131,11 +131,10 @@ public final class GpuMonitor implements GpuSamples {
     List<Path> cards = ActivityFiles.list(root.resolve("sys/bus/pci/drivers/" + driverName), "*:*");
     return !cards.isEmpty()
         && cards.stream()
-            .allMatch(
-                card ->
-                    ActivityFiles.read(card.resolve("power/runtime_status"))
-                        .strip()
-                        .equals("suspended"));
+            .allMatch(card ->
+                ActivityFiles.read(card.resolve("power/runtime_status"))
+                    .strip()
+                    .equals("suspended"));
   }
 
   private Optional<HostInput.GpusSampled> measure() {
@@ -168,13 +167,12 @@ public final class GpuMonitor implements GpuSamples {
       // CUDA also accepts the start of a UUID.
       report
           .readings()
-          .forEach(
-              (id, gpu) -> {
-                if (name.equals(Integer.toString(gpu.index()))
-                    || (name.startsWith("GPU-") && id.startsWith(name))) {
-                  readings.put(device, gpu);
-                }
-              });
+          .forEach((id, gpu) -> {
+            if (name.equals(Integer.toString(gpu.index()))
+                || (name.startsWith("GPU-") && id.startsWith(name))) {
+              readings.put(device, gpu);
+            }
+          });
       // Other names, such as those of MIG instances, are never listed.
       boolean isExpected = name.matches("\\d+|GPU-.*") || report.readings().isEmpty();
       if (readings.containsKey(device)) {

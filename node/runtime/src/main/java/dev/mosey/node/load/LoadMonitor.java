@@ -217,10 +217,8 @@ public final class LoadMonitor {
 
   /** Creates the actor, which starts sampling and gossiping immediately. */
   public static Behavior<Command> create(Dependencies dependencies) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(
-                timers -> new LoadMonitor(context, timers, dependencies).running()));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers -> new LoadMonitor(context, timers, dependencies).running()));
   }
 
   private boolean isSpeedOverridden;
@@ -241,12 +239,11 @@ public final class LoadMonitor {
     ActorRef<Command> selfRef = context.getSelf();
     dependencies
         .records()
-        .subscribe(
-            (before, after) -> {
-              if (!before.tunes().equals(after.tunes())) {
-                selfRef.tell(new TunesChanged());
-              }
-            });
+        .subscribe((before, after) -> {
+          if (!before.tunes().equals(after.tunes())) {
+            selfRef.tell(new TunesChanged());
+          }
+        });
     this.tunes = new Tunes(dependencies.records().get().tunes());
     OptionalDouble speed =
         dependencies.configuredSpeed().isPresent()

@@ -137,11 +137,10 @@ public record LoadView(
     localLoad
         .gpuUse()
         .indicesByTask()
-        .forEach(
-            (task, indices) -> {
-              for (String index : indices.split(",")) {
-                metrics.put("mosey_gpu_task{gpu=\"" + index + "\",task=\"" + task + "\"}", 1.0);
-              }
-            });
+        .forEach((task, indices) -> {
+          for (String index : indices.split(",")) {
+            metrics.put("mosey_gpu_task{gpu=\"" + index + "\",task=\"" + task + "\"}", 1.0);
+          }
+        });
   }
 }

@@ -53,21 +53,17 @@ public final class UserActivityMonitor {
    */
   public static Behavior<Command> create(
       LongSupplier idleMillis, Executor blockingExecutor, LongConsumer listener) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(
-                timers -> {
-                  context.getSelf().tell(new Poll());
-                  timers.startTimerWithFixedDelay(new Poll(), POLL_INTERVAL);
-                  UserActivityMonitor monitor =
-                      new UserActivityMonitor(
-                          context,
-                          () ->
-                              CompletableFuture.supplyAsync(
-                                  idleMillis::getAsLong, blockingExecutor),
-                          listener);
-                  return Behaviors.receiveMessage(monitor::handle);
-                }));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers -> {
+          context.getSelf().tell(new Poll());
+          timers.startTimerWithFixedDelay(new Poll(), POLL_INTERVAL);
+          UserActivityMonitor monitor =
+              new UserActivityMonitor(
+                  context,
+                  () -> CompletableFuture.supplyAsync(idleMillis::getAsLong, blockingExecutor),
+                  listener);
+          return Behaviors.receiveMessage(monitor::handle);
+        }));
   }
 
   private Behavior<Command> handle(Command command) {

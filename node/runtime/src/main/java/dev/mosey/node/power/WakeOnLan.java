@@ -36,13 +36,12 @@ public final class WakeOnLan {
     }
     return broadcastAddresses(card)
         .findFirst()
-        .map(
-            broadcast ->
-                new WakeTarget(
-                    MAC_FORMAT.formatHex(mac),
-                    broadcast.getHostAddress(),
-                    memoryMb,
-                    /* asleep= */ false));
+        .map(broadcast ->
+            new WakeTarget(
+                MAC_FORMAT.formatHex(mac),
+                broadcast.getHostAddress(),
+                memoryMb,
+                /* asleep= */ false));
   }
 
   /** Broadcasts the magic packet. Returns false if this machine is not on the target's subnet. */
@@ -71,15 +70,13 @@ public final class WakeOnLan {
   /** Computes the addresses, because an interface need not have them configured. */
   private static Stream<InetAddress> broadcastAddresses(NetworkInterface card) {
     return card.getInterfaceAddresses().stream()
-        .filter(
-            address ->
-                address.getAddress() instanceof Inet4Address
-                    && !address.getAddress().isLoopbackAddress()
-                    && address.getNetworkPrefixLength() < Integer.SIZE - 1)
-        .map(
-            address ->
-                ByteBuffer.wrap(address.getAddress().getAddress()).getInt()
-                    | (-1 >>> address.getNetworkPrefixLength()))
+        .filter(address ->
+            address.getAddress() instanceof Inet4Address
+                && !address.getAddress().isLoopbackAddress()
+                && address.getNetworkPrefixLength() < Integer.SIZE - 1)
+        .map(address ->
+            ByteBuffer.wrap(address.getAddress().getAddress()).getInt()
+                | (-1 >>> address.getNetworkPrefixLength()))
         .map(bits -> Inet4Address.ofPosixLiteral(Integer.toUnsignedString(bits)));
   }
 }

@@ -76,21 +76,20 @@ public record ActorQueries(ActorSystem<?> system, NodeActors actors, Duration ti
     return write
         .copy()
         .orTimeout(timeout.toMillis() / 2, TimeUnit.MILLISECONDS)
-        .exceptionally(
-            failure -> {
-              String reason =
-                  failure instanceof TimeoutException
-                      ? "its disk is not responding"
-                      : ErrorMessages.of(ErrorMessages.unwrap(failure));
-              throw new ApiException(
-                  507,
-                  "not_saved",
-                  "the change is in effect, but " + node + " has not saved it: " + reason,
-                  "check the disk of "
-                      + node
-                      + ", then repeat the command; until then, a restart of that node may undo the"
-                      + " change");
-            });
+        .exceptionally(failure -> {
+          String reason =
+              failure instanceof TimeoutException
+                  ? "its disk is not responding"
+                  : ErrorMessages.of(ErrorMessages.unwrap(failure));
+          throw new ApiException(
+              507,
+              "not_saved",
+              "the change is in effect, but " + node + " has not saved it: " + reason,
+              "check the disk of "
+                  + node
+                  + ", then repeat the command; until then, a restart of that node may undo the"
+                  + " change");
+        });
   }
 
   /** Sends a command to the local home, which replies after syncing to disk. */

@@ -149,20 +149,17 @@ public final class ClusterQueries {
       } else if (node.reachable()) {
         futures.add(
             fetchAllPages(node.name(), path, user, type, pageSize, cursorOf, new ArrayList<>())
-                .exceptionally(
-                    failure -> {
-                      missingNodes.add(node.name().value());
-                      return List.of();
-                    }));
+                .exceptionally(failure -> {
+                  missingNodes.add(node.name().value());
+                  return List.of();
+                }));
       } else {
         missingNodes.add(node.name().value());
       }
     }
     return allOf(futures)
-        .thenApply(
-            results ->
-                new Page<>(
-                    results.stream().flatMap(List::stream).toList(), null, missingNodes, null));
+        .thenApply(results ->
+            new Page<>(results.stream().flatMap(List::stream).toList(), null, missingNodes, null));
   }
 
   private <T> CompletableFuture<List<T>> fetchAllPages(
@@ -178,17 +175,16 @@ public final class ClusterQueries {
       request = request.withParameter("after", cursorOf.apply(results.getLast()));
     }
     return forward(node, request, Duration.ZERO)
-        .thenCompose(
-            response -> {
-              if (response.status() != 200) {
-                throw PeerGateways.errorOf(node, response);
-              }
-              T[] page = Json.parse(response.body(), type);
-              results.addAll(List.of(page));
-              return page.length < pageSize
-                  ? CompletableFuture.completedFuture(results)
-                  : fetchAllPages(node, path, user, type, pageSize, cursorOf, results);
-            });
+        .thenCompose(response -> {
+          if (response.status() != 200) {
+            throw PeerGateways.errorOf(node, response);
+          }
+          T[] page = Json.parse(response.body(), type);
+          results.addAll(List.of(page));
+          return page.length < pageSize
+              ? CompletableFuture.completedFuture(results)
+              : fetchAllPages(node, path, user, type, pageSize, cursorOf, results);
+        });
   }
 
   /** Returns all known nodes, including this one. */
@@ -246,13 +242,12 @@ public final class ClusterQueries {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     return forward(home, ApiRequest.get("/jobs/" + id).withUser(user), Duration.ZERO)
-        .thenApply(
-            response ->
-                switch (response.status()) {
-                  case 200 -> Optional.of(Json.parse(response.body(), JobView.class));
-                  case 404 -> Optional.empty();
-                  default -> throw PeerGateways.errorOf(home, response);
-                });
+        .thenApply(response ->
+            switch (response.status()) {
+              case 200 -> Optional.of(Json.parse(response.body(), JobView.class));
+              case 404 -> Optional.empty();
+              default -> throw PeerGateways.errorOf(home, response);
+            });
   }
 
   /**
@@ -271,22 +266,21 @@ public final class ClusterQueries {
       }
     }
     return allOf(lookups)
-        .thenApply(
-            results -> {
-              Optional<JobView> newest =
-                  results.stream()
-                      .flatMap(Optional::stream)
-                      .max(Comparator.comparing(JobView::submitted));
-              long submittedMillis = newest.map(job -> job.submitted().toEpochMilli()).orElse(0L);
-              for (MembershipView.Node node : unreachableHomes) {
-                if (node.unreachableSinceMillis() >= submittedMillis) {
-                  throw ApiException.unavailable(
-                      unreachableNote(node) + " and may have the most recent job",
-                      "specify a job ID; run 'mosq listall' to see job IDs");
-                }
-              }
-              return newest;
-            });
+        .thenApply(results -> {
+          Optional<JobView> newest =
+              results.stream()
+                  .flatMap(Optional::stream)
+                  .max(Comparator.comparing(JobView::submitted));
+          long submittedMillis = newest.map(job -> job.submitted().toEpochMilli()).orElse(0L);
+          for (MembershipView.Node node : unreachableHomes) {
+            if (node.unreachableSinceMillis() >= submittedMillis) {
+              throw ApiException.unavailable(
+                  unreachableNote(node) + " and may have the most recent job",
+                  "specify a job ID; run 'mosq listall' to see job IDs");
+            }
+          }
+          return newest;
+        });
   }
 
   /** Lists the jobs of all homes. */
@@ -317,9 +311,8 @@ public final class ClusterQueries {
       }
     }
     return allOf(futures)
-        .thenApply(
-            results ->
-                request.flag("history") ? newestOf(results, cursors, query.limit()) : results)
+        .thenApply(results ->
+            request.flag("history") ? newestOf(results, cursors, query.limit()) : results)
         .thenApply(results -> merge(results, query, wasIdle));
   }
 
@@ -328,19 +321,18 @@ public final class ClusterQueries {
     JobRows rows = new JobRows(query.limit());
     return fetchRows(home.name(), request, query, rows, ROWS_PER_CALL)
         .thenApply(page -> HomeResult.of(home, page))
-        .exceptionally(
-            failure ->
-                PeerGateways.isTooLarge(unwrap(failure))
-                    ? new HomeResult(
-                        home,
-                        rows.items(),
-                        /* next= */ null,
-                        "node "
-                            + home.name()
-                            + " has a job that is too large to forward, so its list ends there;"
-                            + " upgrade that node, or run the command there",
-                        /* isOversized= */ true)
-                    : HomeResult.missing(home, "node " + home.name() + " is not responding"));
+        .exceptionally(failure ->
+            PeerGateways.isTooLarge(unwrap(failure))
+                ? new HomeResult(
+                    home,
+                    rows.items(),
+                    /* next= */ null,
+                    "node "
+                        + home.name()
+                        + " has a job that is too large to forward, so its list ends there;"
+                        + " upgrade that node, or run the command there",
+                    /* isOversized= */ true)
+                : HomeResult.missing(home, "node " + home.name() + " is not responding"));
   }
 
   /** Reads a full page, because {@link #newestOf} needs every home's newest rows. */
@@ -348,13 +340,12 @@ public final class ClusterQueries {
       JobReader reader, HomeQuery query, JobRows results) {
     return reader
         .list(query, /* historyOnly= */ true)
-        .thenCompose(
-            page -> {
-              page.items().forEach(results::add);
-              return page.next() == null || results.isFull()
-                  ? CompletableFuture.completedFuture(page.withItems(results.items()))
-                  : readHistory(reader, query.withPage(page.next(), results.remaining()), results);
-            });
+        .thenCompose(page -> {
+          page.items().forEach(results::add);
+          return page.next() == null || results.isFull()
+              ? CompletableFuture.completedFuture(page.withItems(results.items()))
+              : readHistory(reader, query.withPage(page.next(), results.remaining()), results);
+        });
   }
 
   /** Keeps the newest rows of all homes, and moves each home's cursor back to its last kept row. */
@@ -409,30 +400,29 @@ public final class ClusterQueries {
         query.cursor() == null ? baseRequest : baseRequest.withParameter("after", query.cursor());
     return peerGateways
         .call(node, pageRequest, Duration.ZERO)
-        .thenCompose(
-            response -> {
-              if (pageSize > 1 && PeerGateways.isTooLarge(response)) {
-                return fetchRows(node, request, query, results, pageSize / 2);
-              }
-              if (response.status() != 200) {
-                throw PeerGateways.errorOf(node, response);
-              }
-              Page<JobView> page = parseJobPage(response);
-              // Older homes ignore the name.
-              page.items().stream()
-                  .filter(job -> query.matchesUserAndName(job.user(), job.name()))
-                  .forEach(results::add);
-              boolean isComplete = page.next() == null || results.isFull();
-              return isComplete
-                  ? CompletableFuture.completedFuture(
-                      new Page<>(results.items(), page.next(), null, null))
-                  : fetchRows(
-                      node,
-                      request,
-                      query.withPage(page.next(), query.limit()),
-                      results,
-                      Math.min(ROWS_PER_CALL, 2 * pageSize));
-            });
+        .thenCompose(response -> {
+          if (pageSize > 1 && PeerGateways.isTooLarge(response)) {
+            return fetchRows(node, request, query, results, pageSize / 2);
+          }
+          if (response.status() != 200) {
+            throw PeerGateways.errorOf(node, response);
+          }
+          Page<JobView> page = parseJobPage(response);
+          // Older homes ignore the name.
+          page.items().stream()
+              .filter(job -> query.matchesUserAndName(job.user(), job.name()))
+              .forEach(results::add);
+          boolean isComplete = page.next() == null || results.isFull();
+          return isComplete
+              ? CompletableFuture.completedFuture(
+                  new Page<>(results.items(), page.next(), null, null))
+              : fetchRows(
+                  node,
+                  request,
+                  query.withPage(page.next(), query.limit()),
+                  results,
+                  Math.min(ROWS_PER_CALL, 2 * pageSize));
+        });
   }
 
   /** Parses a successful response of {@code GET jobs}. */
@@ -530,11 +520,9 @@ public final class ClusterQueries {
 
   /** Orders started jobs first, then by priority and submit time. */
   private static final Comparator<JobView> QUEUE_ORDER =
-      Comparator.comparing(
-              (JobView job) ->
-                  !List.of("starting", "running", "moving", "frozen", "unknown")
-                      .contains(job.state()))
-          .thenComparing(job -> job.priority() == null ? 50 : job.priority())
+      Comparator.comparing((JobView job) ->
+              !List.of("starting", "running", "moving", "frozen", "unknown").contains(job.state()))
+          .thenComparingInt(job -> job.priority() == null ? 50 : job.priority())
           .thenComparing(JobView::submitted, Comparator.nullsLast(Comparator.naturalOrder()));
 
   /**
@@ -566,34 +554,32 @@ public final class ClusterQueries {
       lookups.add(
           CompletableFuture.completedFuture(id)
               .thenCompose(jobLookup)
-              .handle(
-                  (job, failure) -> {
-                    if (failure != null && !isNotFound(failure)) {
-                      incomplete.add(home.value());
-                      notes.add(describeFailure(home, failure));
-                      if (PeerGateways.isTooLarge(unwrap(failure))) {
-                        oversized.add(home.value());
-                      }
-                      return Optional.empty();
-                    }
-                    if (failure != null || job.isEmpty()) {
-                      notes.add("no such job: " + id);
-                      return Optional.empty();
-                    }
-                    return job;
-                  }));
+              .handle((job, failure) -> {
+                if (failure != null && !isNotFound(failure)) {
+                  incomplete.add(home.value());
+                  notes.add(describeFailure(home, failure));
+                  if (PeerGateways.isTooLarge(unwrap(failure))) {
+                    oversized.add(home.value());
+                  }
+                  return Optional.empty();
+                }
+                if (failure != null || job.isEmpty()) {
+                  notes.add("no such job: " + id);
+                  return Optional.empty();
+                }
+                return job;
+              }));
     }
     return allOf(lookups)
-        .thenApply(
-            jobs ->
-                new Page<>(
-                    jobs.stream().flatMap(Optional::stream).toList(),
-                    null,
-                    List.copyOf(incomplete),
-                    List.copyOf(notes),
-                    /* idle= */ null,
-                    /* undecided= */ null,
-                    List.copyOf(oversized)));
+        .thenApply(jobs ->
+            new Page<>(
+                jobs.stream().flatMap(Optional::stream).toList(),
+                null,
+                List.copyOf(incomplete),
+                List.copyOf(notes),
+                /* idle= */ null,
+                /* undecided= */ null,
+                List.copyOf(oversized)));
   }
 
   private static boolean isNotFound(Throwable failure) {
@@ -634,12 +620,11 @@ public final class ClusterQueries {
     return pendingTaskLookup
         .apply(node.name())
         .exceptionally(failure -> 0L)
-        .thenApply(
-            count ->
-                unreachableNote(node)
-                    + (count == 0
-                        ? ""
-                        : "; it has " + count + (count == 1 ? " pending task" : " pending tasks")));
+        .thenApply(count ->
+            unreachableNote(node)
+                + (count == 0
+                    ? ""
+                    : "; it has " + count + (count == 1 ? " pending task" : " pending tasks")));
   }
 
   private static Map<String, String> decodeCursors(String after) {

@@ -90,13 +90,10 @@ public final class HomeReader implements JobReader {
         Optional<JobView> active, Optional<JobView> pendingHistory, Optional<JobView> array) {}
     ProcessId id = job.process(taskIndex);
     return queries
-        .queryHome(
-            view ->
-                view.isActive(id)
-                    ? new Lookup(
-                        view.find(job.number(), taskIndex), Optional.empty(), Optional.empty())
-                    : new Lookup(
-                        Optional.empty(), view.findUnprojected(id), unstoredArrayOf(id, view)))
+        .queryHome(view ->
+            view.isActive(id)
+                ? new Lookup(view.find(job.number(), taskIndex), Optional.empty(), Optional.empty())
+                : new Lookup(Optional.empty(), view.findUnprojected(id), unstoredArrayOf(id, view)))
         .thenApplyAsync(
             lookup ->
                 lookup
@@ -107,11 +104,10 @@ public final class HomeReader implements JobReader {
                     .map(addCopyState),
             blockingExecutor)
         // The job records may still have a job that the history has pruned.
-        .thenCompose(
-            found ->
-                found.isPresent()
-                    ? CompletableFuture.completedFuture(found)
-                    : queries.queryHome(view -> view.find(job.number(), taskIndex)))
+        .thenCompose(found ->
+            found.isPresent()
+                ? CompletableFuture.completedFuture(found)
+                : queries.queryHome(view -> view.find(job.number(), taskIndex)))
         .thenCompose(found -> withInputs(found.stream().toList()))
         .thenCompose(found -> outlook.correct(found.stream().findFirst().map(JobRows::fit)));
   }
@@ -123,12 +119,11 @@ public final class HomeReader implements JobReader {
       return CompletableFuture.completedFuture(views);
     }
     return queries
-        .queryHome(
-            home -> {
-              Map<String, JobSpec> specs = new HashMap<>();
-              jobs.forEach(id -> specs.put(id, home.spec(JobId.parse(id).number()).orElse(null)));
-              return specs;
-            })
+        .queryHome(home -> {
+          Map<String, JobSpec> specs = new HashMap<>();
+          jobs.forEach(id -> specs.put(id, home.spec(JobId.parse(id).number()).orElse(null)));
+          return specs;
+        })
         .thenApplyAsync(
             specs -> views.stream().map(view -> inputs.addTo(view, specs.get(view.job()))).toList(),
             blockingExecutor);
@@ -167,10 +162,9 @@ public final class HomeReader implements JobReader {
             recent ->
                 recent
                     .filter(job -> job.last() >= number)
-                    .or(
-                        () ->
-                            Stream.concat(recent.stream(), history.jobAtOrBelow(number).stream())
-                                .max(Comparator.comparingLong(NumberedJob::first))),
+                    .or(() ->
+                        Stream.concat(recent.stream(), history.jobAtOrBelow(number).stream())
+                            .max(Comparator.comparingLong(NumberedJob::first))),
             blockingExecutor);
   }
 
@@ -183,11 +177,10 @@ public final class HomeReader implements JobReader {
   public CompletableFuture<Optional<JobView>> findNewest() {
     return queries
         .queryHome(HomeView::newestJob)
-        .thenCompose(
-            job ->
-                job.isEmpty()
-                    ? CompletableFuture.completedFuture(Optional.empty())
-                    : find(job.get(), ProcessId.SINGLE));
+        .thenCompose(job ->
+            job.isEmpty()
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : find(job.get(), ProcessId.SINGLE));
   }
 
   @Override
@@ -236,19 +229,18 @@ public final class HomeReader implements JobReader {
     return queries
         .queryHome(view -> view.list(query))
         .thenCompose(outlook::correct)
-        .thenCompose(
-            activePage -> {
-              int remaining = query.limit() - activePage.items().size();
-              if (!query.includeFinished() || activePage.next() != null) {
-                return CompletableFuture.completedFuture(activePage);
-              }
-              if (remaining <= 0) {
-                return CompletableFuture.completedFuture(
-                    new Page<>(activePage.items(), HISTORY_CURSOR_PREFIX, null, null));
-              }
-              return listHistory(query, null, remaining)
-                  .thenApply(historyPage -> mergePages(activePage.items(), historyPage));
-            });
+        .thenCompose(activePage -> {
+          int remaining = query.limit() - activePage.items().size();
+          if (!query.includeFinished() || activePage.next() != null) {
+            return CompletableFuture.completedFuture(activePage);
+          }
+          if (remaining <= 0) {
+            return CompletableFuture.completedFuture(
+                new Page<>(activePage.items(), HISTORY_CURSOR_PREFIX, null, null));
+          }
+          return listHistory(query, null, remaining)
+              .thenApply(historyPage -> mergePages(activePage.items(), historyPage));
+        });
   }
 
   private static Page<JobView> mergePages(List<JobView> activeJobs, Page<JobView> historyPage) {
@@ -267,11 +259,10 @@ public final class HomeReader implements JobReader {
       HomeQuery query, String historyCursor, int limit) {
     record Snapshot(List<JobView> arrays, List<HistoryRow> pendingHistory) {}
     return queries
-        .queryHome(
-            view ->
-                query.expandArrays()
-                    ? new Snapshot(view.arraysWithFinishedTasks(), view.unprojectedRows())
-                    : new Snapshot(List.of(), view.unprojectedJobRows()))
+        .queryHome(view ->
+            query.expandArrays()
+                ? new Snapshot(view.arraysWithFinishedTasks(), view.unprojectedRows())
+                : new Snapshot(List.of(), view.unprojectedJobRows()))
         .thenApplyAsync(
             snapshot ->
                 history.list(
@@ -367,11 +358,10 @@ public final class HomeReader implements JobReader {
   public CompletableFuture<Optional<WhyView>> explain(
       JobId job, int taskIndex, Optional<NodeName> node) {
     return find(job, taskIndex)
-        .thenCompose(
-            jobView ->
-                jobView.isEmpty()
-                    ? CompletableFuture.completedFuture(Optional.empty())
-                    : explainTask(jobView.get(), job, taskIndex, node).thenApply(Optional::of));
+        .thenCompose(jobView ->
+            jobView.isEmpty()
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : explainTask(jobView.get(), job, taskIndex, node).thenApply(Optional::of));
   }
 
   private CompletableFuture<WhyView> explainTask(
@@ -382,29 +372,25 @@ public final class HomeReader implements JobReader {
         Optional<JobSpec> spec,
         Optional<String> notice) {}
     return queries
-        .queryHome(
-            home ->
-                new TaskDetails(
-                    home.pendingReason(job.number(), taskIndex),
-                    home.hostLossImpact(job.number(), taskIndex),
-                    home.spec(job.number()),
-                    Stream.of(
-                            home.cancellationNotice(job.number(), taskIndex),
-                            home.fullDiskNotice().filter(_ -> view.ended() == null))
-                        .flatMap(Optional::stream)
-                        .reduce((first, second) -> first + "; " + second)))
-        .thenCompose(
-            details ->
-                candidates(view, job, details.pendingReason(), details.spec(), node)
-                    .thenApply(
-                        nodes ->
-                            TaskExplainer.explain(
-                                view, details.pendingReason(), details.loss(), nodes, node))
-                    .thenApply(
-                        explanation ->
-                            TaskExplainer.withRemark(
-                                TaskExplainer.withRemark(explanation, details.notice()),
-                                details.spec().flatMap(DirectoryRules::singleNodeNotice))));
+        .queryHome(home ->
+            new TaskDetails(
+                home.pendingReason(job.number(), taskIndex),
+                home.hostLossImpact(job.number(), taskIndex),
+                home.spec(job.number()),
+                Stream.of(
+                        home.cancellationNotice(job.number(), taskIndex),
+                        home.fullDiskNotice().filter(_ -> view.ended() == null))
+                    .flatMap(Optional::stream)
+                    .reduce((first, second) -> first + "; " + second)))
+        .thenCompose(details ->
+            candidates(view, job, details.pendingReason(), details.spec(), node)
+                .thenApply(nodes ->
+                    TaskExplainer.explain(
+                        view, details.pendingReason(), details.loss(), nodes, node))
+                .thenApply(explanation ->
+                    TaskExplainer.withRemark(
+                        TaskExplainer.withRemark(explanation, details.notice()),
+                        details.spec().flatMap(DirectoryRules::singleNodeNotice))));
   }
 
   /**
@@ -424,18 +410,17 @@ public final class HomeReader implements JobReader {
     Map<NodeName, Reason> refusals = pendingReason.map(PendingReason::refusals).orElse(Map.of());
     boolean isRunningAndMovable =
         view.host() != null && pendingReason.isEmpty() && spec.get().movesAsItIs();
-    return queries.queryScheduler(
-        schedulerView -> {
-          MachineCompatibility compatibility =
-              isRunningAndMovable
-                  ? schedulerView.restoreRequirements(NodeName.of(view.host()), spec.get())
-                  : pendingReason.map(PendingReason::requiredMachine).orElse(null);
-          return TaskExplainer.withUnreachable(
-              schedulerView.candidates(job, spec.get(), refusals, compatibility),
-              spec.get(),
-              members.get(),
-              absence);
-        });
+    return queries.queryScheduler(schedulerView -> {
+      MachineCompatibility compatibility =
+          isRunningAndMovable
+              ? schedulerView.restoreRequirements(NodeName.of(view.host()), spec.get())
+              : pendingReason.map(PendingReason::requiredMachine).orElse(null);
+      return TaskExplainer.withUnreachable(
+          schedulerView.candidates(job, spec.get(), refusals, compatibility),
+          spec.get(),
+          members.get(),
+          absence);
+    });
   }
 
   @Override
@@ -443,19 +428,13 @@ public final class HomeReader implements JobReader {
     record QueueSummary(Optional<ProcessId> head, Map<String, Double> statistics) {}
     return queries
         .queryHome(view -> new QueueSummary(view.firstInQueue(), view.queueStatistics()))
-        .thenCompose(
-            queue ->
-                queue.head().isEmpty()
-                    ? CompletableFuture.completedFuture(List.of())
-                    : explain(
-                            queue.head().get().jobId(), queue.head().get().task(), Optional.empty())
-                        .thenApply(
-                            explanation ->
-                                explanation.stream()
-                                    .map(
-                                        head ->
-                                            TaskExplainer.explainHomeQueue(
-                                                head, queue.statistics()))
-                                    .toList()));
+        .thenCompose(queue ->
+            queue.head().isEmpty()
+                ? CompletableFuture.completedFuture(List.of())
+                : explain(queue.head().get().jobId(), queue.head().get().task(), Optional.empty())
+                    .thenApply(explanation ->
+                        explanation.stream()
+                            .map(head -> TaskExplainer.explainHomeQueue(head, queue.statistics()))
+                            .toList()));
   }
 }

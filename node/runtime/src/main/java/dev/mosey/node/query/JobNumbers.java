@@ -93,11 +93,10 @@ public final class JobNumbers {
     if (path.size() > 1 && isNumber(path.get(1)) && isJobResource(path.getFirst())) {
       List<String> resolvedPath = new ArrayList<>(path);
       return resolveId(path.get(1))
-          .thenApply(
-              resolvedId -> {
-                resolvedPath.set(1, resolvedId.orElseThrow(() -> noSuchJob(path.get(1))));
-                return request.withPath(resolvedPath);
-              });
+          .thenApply(resolvedId -> {
+            resolvedPath.set(1, resolvedId.orElseThrow(() -> noSuchJob(path.get(1))));
+            return request.withPath(resolvedPath);
+          });
     }
     if (isNumber(ids) || ids.contains(",") && Stream.of(ids.split(",")).anyMatch(this::isNumber)) {
       Set<String> unanswered = ConcurrentHashMap.newKeySet();
@@ -106,11 +105,10 @@ public final class JobNumbers {
                   .map(reference -> resolveListed(reference, unanswered))
                   .toList())
           .thenApply(resolvedIds -> request.withParameter("ids", String.join(",", resolvedIds)))
-          .thenApply(
-              resolved ->
-                  unanswered.isEmpty()
-                      ? resolved
-                      : resolved.withParameter(UNANSWERED_PARAMETER, String.join(",", unanswered)));
+          .thenApply(resolved ->
+              unanswered.isEmpty()
+                  ? resolved
+                  : resolved.withParameter(UNANSWERED_PARAMETER, String.join(",", unanswered)));
     }
     return CompletableFuture.completedFuture(request);
   }
@@ -121,14 +119,13 @@ public final class JobNumbers {
   private CompletableFuture<String> resolveListed(String reference, Set<String> unanswered) {
     return resolveId(reference)
         .thenApply(id -> id.orElse(jobPart(reference)))
-        .exceptionallyCompose(
-            failure -> {
-              if (failure.getCause() instanceof UnansweredException e) {
-                unanswered.add(e.home.value());
-                return CompletableFuture.completedFuture(e.home + "." + reference);
-              }
-              return CompletableFuture.failedFuture(failure);
-            });
+        .exceptionallyCompose(failure -> {
+          if (failure.getCause() instanceof UnansweredException e) {
+            unanswered.add(e.home.value());
+            return CompletableFuture.completedFuture(e.home + "." + reference);
+          }
+          return CompletableFuture.failedFuture(failure);
+        });
   }
 
   /** Resolves job numbers in a submit's dependencies. Returns empty if there are none. */
@@ -141,25 +138,23 @@ public final class JobNumbers {
     return Optional.of(
         ClusterQueries.allOf(
                 references.stream()
-                    .map(
-                        reference ->
-                            resolveId(reference)
-                                .thenApply(id -> id.orElseThrow(() -> noSuchJob(reference))))
+                    .map(reference ->
+                        resolveId(reference)
+                            .thenApply(id -> id.orElseThrow(() -> noSuchJob(reference))))
                     .toList())
-            .thenApply(
-                ids -> {
-                  for (String name : DEPENDENCY_FIELDS) {
-                    JsonNode field = body.path(name);
-                    if (field.isArray()) {
-                      var list = body.putArray(name);
-                      field.forEach(
-                          reference -> list.add(ids.get(references.indexOf(reference.asText()))));
-                    } else if (field.isTextual()) {
-                      body.put(name, ids.get(references.indexOf(field.asText())));
-                    }
-                  }
-                  return submit.withBody(Json.bytes(body));
-                }));
+            .thenApply(ids -> {
+              for (String name : DEPENDENCY_FIELDS) {
+                JsonNode field = body.path(name);
+                if (field.isArray()) {
+                  var list = body.putArray(name);
+                  field.forEach(
+                      reference -> list.add(ids.get(references.indexOf(reference.asText()))));
+                } else if (field.isTextual()) {
+                  body.put(name, ids.get(references.indexOf(field.asText())));
+                }
+              }
+              return submit.withBody(Json.bytes(body));
+            }));
   }
 
   private static boolean isJobResource(String segment) {
@@ -193,24 +188,23 @@ public final class JobNumbers {
     }
     String taskSuffix = text.substring(jobPart(text).length());
     return findIds(Long.parseLong(jobPart(text)))
-        .thenApply(
-            matches -> {
-              List<String> ids = matches.stream().map(ProcessId::toString).toList();
-              if (ids.size() > 1) {
-                throw new ApiException(
-                    409,
-                    "ambiguous",
-                    "job number "
-                        + jobPart(text)
-                        + " is ambiguous: it matches "
-                        + String.join(" and ", ids),
-                    "use one of these job IDs instead of the number");
-              }
-              return matches.stream()
-                  .filter(id -> taskSuffix.isEmpty() || !id.isElement())
-                  .findFirst()
-                  .map(id -> id + taskSuffix);
-            });
+        .thenApply(matches -> {
+          List<String> ids = matches.stream().map(ProcessId::toString).toList();
+          if (ids.size() > 1) {
+            throw new ApiException(
+                409,
+                "ambiguous",
+                "job number "
+                    + jobPart(text)
+                    + " is ambiguous: it matches "
+                    + String.join(" and ", ids),
+                "use one of these job IDs instead of the number");
+          }
+          return matches.stream()
+              .filter(id -> taskSuffix.isEmpty() || !id.isElement())
+              .findFirst()
+              .map(id -> id + taskSuffix);
+        });
   }
 
   private CompletableFuture<List<ProcessId>> findIds(long number) {
@@ -223,17 +217,15 @@ public final class JobNumbers {
     }
     return ClusterQueries.allOf(
             candidates.stream()
-                .map(
-                    id ->
-                        jobLookup
-                            .apply(id)
-                            .handle(
-                                (job, failure) -> {
-                                  if (failure != null) {
-                                    throw new UnansweredException(id.home(), failure);
-                                  }
-                                  return job.map(found -> id);
-                                }))
+                .map(id ->
+                    jobLookup
+                        .apply(id)
+                        .handle((job, failure) -> {
+                          if (failure != null) {
+                            throw new UnansweredException(id.home(), failure);
+                          }
+                          return job.map(found -> id);
+                        }))
                 .toList())
         .thenApply(ids -> ids.stream().flatMap(Optional::stream).toList());
   }

@@ -62,45 +62,42 @@ public record NodeLists<T>(
               ? localEntries
               : CompletableFuture.completedFuture(node)
                   .thenCompose(peer -> fetch(peer, /* skip= */ 0, limit, entries))
-                  .handle(
-                      (ignored, failure) -> {
-                        if (failure != null) {
-                          notes.put(node.value(), ClusterQueries.describeFailure(node, failure));
-                        }
-                        return List.copyOf(entries);
-                      }));
+                  .handle((ignored, failure) -> {
+                    if (failure != null) {
+                      notes.put(node.value(), ClusterQueries.describeFailure(node, failure));
+                    }
+                    return List.copyOf(entries);
+                  }));
     }
     return ClusterQueries.allOf(lists)
-        .thenApply(
-            results ->
-                new Page<>(
-                    results.stream().flatMap(List::stream).toList(),
-                    /* next= */ null,
-                    List.copyOf(notes.keySet()),
-                    List.copyOf(notes.values())));
+        .thenApply(results ->
+            new Page<>(
+                results.stream().flatMap(List::stream).toList(),
+                /* next= */ null,
+                List.copyOf(notes.keySet()),
+                List.copyOf(notes.values())));
   }
 
   private CompletableFuture<Void> fetch(NodeName node, int skip, int limit, Set<T> entries) {
     return cluster
         .forward(node, request.withParameter("skip", Integer.toString(skip)), Duration.ZERO)
-        .thenCompose(
-            response -> {
-              if (response.status() != 200) {
-                throw PeerGateways.errorOf(node, response);
-              }
-              List<T> page = List.of(Json.parse(response.body(), type));
-              boolean hasNewEntries = entries.addAll(page);
-              if (!hasNewEntries && page.size() >= pageSize) {
-                throw ApiException.refused(
-                    "node "
-                        + node
-                        + " sent only its newest "
-                        + entries.size()
-                        + " entries; upgrade it, or run the command there");
-              }
-              return hasNewEntries && entries.size() < limit
-                  ? fetch(node, skip + page.size(), limit, entries)
-                  : CompletableFuture.completedFuture(null);
-            });
+        .thenCompose(response -> {
+          if (response.status() != 200) {
+            throw PeerGateways.errorOf(node, response);
+          }
+          List<T> page = List.of(Json.parse(response.body(), type));
+          boolean hasNewEntries = entries.addAll(page);
+          if (!hasNewEntries && page.size() >= pageSize) {
+            throw ApiException.refused(
+                "node "
+                    + node
+                    + " sent only its newest "
+                    + entries.size()
+                    + " entries; upgrade it, or run the command there");
+          }
+          return hasNewEntries && entries.size() < limit
+              ? fetch(node, skip + page.size(), limit, entries)
+              : CompletableFuture.completedFuture(null);
+        });
   }
 }

@@ -70,16 +70,15 @@ public final class PeerGateways {
             request.body().length == 0 ? null : request.body()));
     return future
         .orTimeout(timeout.plus(extraTimeout).toMillis(), TimeUnit.MILLISECONDS)
-        .handle(
-            (response, failure) -> {
-              pendingCalls.remove(callId);
-              if (failure instanceof TimeoutException) {
-                throw ApiException.unavailable(
-                    "node " + node + " is not responding",
-                    "run 'mosctl status' to see which nodes are up");
-              }
-              return response;
-            });
+        .handle((response, failure) -> {
+          pendingCalls.remove(callId);
+          if (failure instanceof TimeoutException) {
+            throw ApiException.unavailable(
+                "node " + node + " is not responding",
+                "run 'mosctl status' to see which nodes are up");
+          }
+          return response;
+        });
   }
 
   /** Completes a pending call. Late replies are dropped. */

@@ -53,33 +53,24 @@ public final class ProcessFollower {
     return query
         .get()
         .whenComplete((result, failure) -> unsubscribeIf(failure != null, nextChange))
-        .thenCompose(
-            result -> {
-              long remainingNanos = deadlineNanos - System.nanoTime();
-              boolean isDone = condition.test(result) || remainingNanos <= 0;
-              unsubscribeIf(isDone, nextChange);
-              if (isDone) {
-                return CompletableFuture.completedFuture(result);
-              }
-              return nextChange
-                  .completeOnTimeout(
-                      null, Math.min(remainingNanos, RECHECK_NANOS), TimeUnit.NANOSECONDS)
-                  .handle((ignored, notLocal) -> notLocal != null || isBusy(queryCount, startNanos))
-                  .thenCompose(
-                      shouldPoll ->
-                          shouldPoll
-                              ? backOff(System.nanoTime() - startNanos)
-                              : CompletableFuture.<Void>completedFuture(null))
-                  .thenComposeAsync(
-                      ignored ->
-                          await(
-                              processId,
-                              query,
-                              condition,
-                              deadlineNanos,
-                              startNanos,
-                              queryCount + 1));
-            });
+        .thenCompose(result -> {
+          long remainingNanos = deadlineNanos - System.nanoTime();
+          boolean isDone = condition.test(result) || remainingNanos <= 0;
+          unsubscribeIf(isDone, nextChange);
+          if (isDone) {
+            return CompletableFuture.completedFuture(result);
+          }
+          return nextChange
+              .completeOnTimeout(
+                  null, Math.min(remainingNanos, RECHECK_NANOS), TimeUnit.NANOSECONDS)
+              .handle((ignored, notLocal) -> notLocal != null || isBusy(queryCount, startNanos))
+              .thenCompose(shouldPoll ->
+                  shouldPoll
+                      ? backOff(System.nanoTime() - startNanos)
+                      : CompletableFuture.<Void>completedFuture(null))
+              .thenComposeAsync(ignored ->
+                  await(processId, query, condition, deadlineNanos, startNanos, queryCount + 1));
+        });
   }
 
   /** True if changes arrive faster than polls would, as in an array of short tasks. */

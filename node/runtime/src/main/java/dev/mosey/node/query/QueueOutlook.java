@@ -94,17 +94,15 @@ final class QueueOutlook {
     }
     return queries
         .queryHome(home -> demands(home, ids))
-        .thenCompose(
-            demands ->
-                queries
-                    .withTimeout(SCHEDULER_TIMEOUT)
-                    .queryScheduler(scheduler -> outlooks(scheduler, demands)))
+        .thenCompose(demands ->
+            queries
+                .withTimeout(SCHEDULER_TIMEOUT)
+                .queryScheduler(scheduler -> outlooks(scheduler, demands)))
         .exceptionally(failure -> Map.of())
-        .thenApply(
-            outlooks ->
-                jobs.stream()
-                    .map(job -> outlooks.getOrDefault(job.job(), Outlook.UNCHANGED).applyTo(job))
-                    .toList());
+        .thenApply(outlooks ->
+            jobs.stream()
+                .map(job -> outlooks.getOrDefault(job.job(), Outlook.UNCHANGED).applyTo(job))
+                .toList());
   }
 
   private static boolean isExpectedToStart(JobView job) {
@@ -123,12 +121,10 @@ final class QueueOutlook {
   private Map<String, Outlook> outlooks(SchedulerView scheduler, Map<String, Demand> demands) {
     Map<List<Object>, Outlook> byConstraints = new HashMap<>();
     Map<String, Outlook> outlooks = new HashMap<>();
-    demands.forEach(
-        (id, demand) ->
-            outlooks.put(
-                id,
-                byConstraints.computeIfAbsent(
-                    demand.constraints(), _ -> outlook(scheduler, demand))));
+    demands.forEach((id, demand) ->
+        outlooks.put(
+            id,
+            byConstraints.computeIfAbsent(demand.constraints(), _ -> outlook(scheduler, demand))));
     return outlooks;
   }
 

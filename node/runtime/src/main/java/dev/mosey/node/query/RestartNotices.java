@@ -67,10 +67,9 @@ public final class RestartNotices {
     ClusterQueries.allOf(
             cluster.nodeNames().stream()
                 .filter(node -> !cluster.isSelf(node))
-                .map(
-                    node ->
-                        CompletableFuture.completedFuture(node)
-                            .thenCompose(peer -> cluster.forward(peer, request, Duration.ZERO)))
+                .map(node ->
+                    CompletableFuture.completedFuture(node)
+                        .thenCompose(peer -> cluster.forward(peer, request, Duration.ZERO)))
                 .toList())
         .orTimeout(SEND_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
         .exceptionally(_ -> List.of())
@@ -113,10 +112,9 @@ public final class RestartNotices {
       ApiRequest request, ApiResponse response, List<NodeName> earlier) {
     return Stream.concat(earlier.stream(), restarting().stream())
         .filter(_ -> request.path().contains("jobs"))
-        .filter(
-            node ->
-                response.status() == 503
-                    || (request.method().equals("GET") && lacksJobsOf(node, response)))
+        .filter(node ->
+            response.status() == 503
+                || (request.method().equals("GET") && lacksJobsOf(node, response)))
         .findFirst();
   }
 

@@ -149,18 +149,16 @@ public final class TaskExplainer {
       return explanation;
     }
     List<Candidate> nodes = new ArrayList<>(explanation.nodes());
-    nodes.replaceAll(
-        node ->
-            !reasons.containsKey(node.node())
-                    || (node.lasting() && node.cause() != Cause.NODE_EXCLUDED)
-                ? node
-                : new Candidate(
-                    node.node(),
-                    /* could= */ false,
-                    (node.lasting() ? node.why() + "; " : "") + reasons.get(node.node()),
-                    /* lasting= */ true,
-                    /* keptFor= */ null,
-                    node.lasting() ? node.cause() : Cause.NODE_UNSUITABLE));
+    nodes.replaceAll(node ->
+        !reasons.containsKey(node.node()) || (node.lasting() && node.cause() != Cause.NODE_EXCLUDED)
+            ? node
+            : new Candidate(
+                node.node(),
+                /* could= */ false,
+                (node.lasting() ? node.why() + "; " : "") + reasons.get(node.node()),
+                /* lasting= */ true,
+                /* keptFor= */ null,
+                node.lasting() ? node.cause() : Cause.NODE_UNSUITABLE));
     return new WhyView(
         explanation.id(),
         explanation.state(),
@@ -220,15 +218,13 @@ public final class TaskExplainer {
   /** Replaces each migration with its ledger entry. Keeps the home's record if no entry matches. */
   public static List<MoveView> matchToLedger(List<MoveView> moves, List<MoveView> ledgerEntries) {
     return moves.stream()
-        .map(
-            move ->
-                ledgerEntries.stream()
-                    .filter(
-                        entry -> entry.from().equals(move.from()) && entry.to().equals(move.to()))
-                    .filter(entry -> "moved".equals(entry.outcome()))
-                    .filter(entry -> millisBetween(entry, move) <= MATCH_TOLERANCE_MILLIS)
-                    .min(Comparator.comparingLong(entry -> millisBetween(entry, move)))
-                    .orElse(move))
+        .map(move ->
+            ledgerEntries.stream()
+                .filter(entry -> entry.from().equals(move.from()) && entry.to().equals(move.to()))
+                .filter(entry -> "moved".equals(entry.outcome()))
+                .filter(entry -> millisBetween(entry, move) <= MATCH_TOLERANCE_MILLIS)
+                .min(Comparator.comparingLong(entry -> millisBetween(entry, move)))
+                .orElse(move))
         .toList();
   }
 
@@ -554,9 +550,8 @@ public final class TaskExplainer {
       Page<WhyView> homes, List<LoadReport> reports, Optional<NodeName> nodeFilter) {
     List<WhyView> queues = homes.items();
     Map<String, Double> statistics = new TreeMap<>(Map.of("waiting", 0.0, "startable", 0.0));
-    queues.forEach(
-        queue ->
-            queue.figures().forEach((name, value) -> statistics.merge(name, value, Double::sum)));
+    queues.forEach(queue ->
+        queue.figures().forEach((name, value) -> statistics.merge(name, value, Double::sum)));
     String emptySummary =
         homes.incomplete().isEmpty()
             ? "no pending tasks"
@@ -586,18 +581,12 @@ public final class TaskExplainer {
 
   private static List<Candidate> slotUsage(List<LoadReport> reports) {
     return reports.stream()
-        .map(
-            report ->
-                new Candidate(
-                    report.host().node().value(),
-                    report.open() && report.running() < report.slots(),
-                    report.mode()
-                        + ", "
-                        + report.running()
-                        + " of "
-                        + report.slots()
-                        + " slots in use",
-                    false))
+        .map(report ->
+            new Candidate(
+                report.host().node().value(),
+                report.open() && report.running() < report.slots(),
+                report.mode() + ", " + report.running() + " of " + report.slots() + " slots in use",
+                false))
         .toList();
   }
 }

@@ -31,20 +31,17 @@ public record TaskRange(String tasks, String state) {
       ArraySpec array, Map<State, TaskRangeSet> states, int firstPosition) {
     List<TaskRange> items =
         states.entrySet().stream()
-            .flatMap(
-                entry ->
-                    entry.getValue().ranges().stream()
-                        .map(positions -> new StateRange(positions, entry.getKey())))
+            .flatMap(entry ->
+                entry.getValue().ranges().stream()
+                    .map(positions -> new StateRange(positions, entry.getKey())))
             .filter(range -> range.positions().to() >= firstPosition)
             .sorted(Comparator.comparingInt(range -> range.positions().from()))
-            .flatMap(
-                range ->
-                    array
-                        .indices(
-                            Math.max(firstPosition, range.positions().from()),
-                            range.positions().to())
-                        .stream()
-                        .map(indices -> new TaskRange(indices, range.state().word())))
+            .flatMap(range ->
+                array
+                    .indices(
+                        Math.max(firstPosition, range.positions().from()), range.positions().to())
+                    .stream()
+                    .map(indices -> new TaskRange(indices, range.state().word())))
             .limit(PAGE_SIZE + 1)
             .toList();
     if (items.size() <= PAGE_SIZE) {

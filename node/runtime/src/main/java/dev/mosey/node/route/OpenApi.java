@@ -164,20 +164,19 @@ public final class OpenApi {
 
   private static void addAnonymousPaths(
       Map<String, Object> paths, Map<String, String> descriptions) {
-    descriptions.forEach(
-        (path, description) ->
-            operationsAt(paths, path)
-                .put(
-                    "get",
-                    Map.of(
-                        "operationId",
-                        "get_" + (path.equals("/") ? "page" : path.substring(1)),
-                        "description",
-                        description,
-                        "security",
-                        List.of(),
-                        "responses",
-                        responses("GET"))));
+    descriptions.forEach((path, description) ->
+        operationsAt(paths, path)
+            .put(
+                "get",
+                Map.of(
+                    "operationId",
+                    "get_" + (path.equals("/") ? "page" : path.substring(1)),
+                    "description",
+                    description,
+                    "security",
+                    List.of(),
+                    "responses",
+                    responses("GET"))));
   }
 
   private static Map<String, Object> problemSchema() {

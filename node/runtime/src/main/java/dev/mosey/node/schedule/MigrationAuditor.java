@@ -103,14 +103,13 @@ final class MigrationAuditor {
    */
   List<ProcessId> takeTasksToPoll(long bootMillis) {
     List<ProcessId> dueTasks = new ArrayList<>();
-    migrations.replaceAll(
-        (id, migration) -> {
-          if (bootMillis - migration.polledAtMillis() < POLL_INTERVAL_MILLIS) {
-            return migration;
-          }
-          dueTasks.add(id);
-          return migration.polledAt(bootMillis);
-        });
+    migrations.replaceAll((id, migration) -> {
+      if (bootMillis - migration.polledAtMillis() < POLL_INTERVAL_MILLIS) {
+        return migration;
+      }
+      dueTasks.add(id);
+      return migration.polledAt(bootMillis);
+    });
     return dueTasks;
   }
 

@@ -109,12 +109,11 @@ public final class MigrationCostFile {
   Map<NodeName, Double> setupTimes(Instant now) {
     Map<NodeName, Double> setupTimes = new TreeMap<>();
     currentCosts(now)
-        .forEach(
-            (node, cost) -> {
-              if (cost.measured() != null) {
-                setupTimes.put(node, cost.setupSeconds());
-              }
-            });
+        .forEach((node, cost) -> {
+          if (cost.measured() != null) {
+            setupTimes.put(node, cost.setupSeconds());
+          }
+        });
     return setupTimes;
   }
 
@@ -122,12 +121,11 @@ public final class MigrationCostFile {
   Map<NodeName, LinkMeasurement> links(Instant now) {
     Map<NodeName, LinkMeasurement> links = new TreeMap<>();
     currentCosts(now)
-        .forEach(
-            (node, cost) -> {
-              if (cost.link() != null) {
-                links.put(node, cost.link());
-              }
-            });
+        .forEach((node, cost) -> {
+          if (cost.link() != null) {
+            links.put(node, cost.link());
+          }
+        });
     return links;
   }
 

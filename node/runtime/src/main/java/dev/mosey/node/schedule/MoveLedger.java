@@ -91,11 +91,10 @@ public final class MoveLedger implements AutoCloseable {
   /** Caches an entry. An entry with a realised gain replaces the migration's original entry. */
   private void addToTail(MoveView move) {
     if (move.realisedGainSeconds() != null) {
-      tail.removeIf(
-          original ->
-              Objects.equals(original.id(), move.id())
-                  && Objects.equals(original.at(), move.at())
-                  && Objects.equals(original.to(), move.to()));
+      tail.removeIf(original ->
+          Objects.equals(original.id(), move.id())
+              && Objects.equals(original.at(), move.at())
+              && Objects.equals(original.to(), move.to()));
     }
     tail.addLast(move);
     while (tail.size() > linesMax) {

@@ -80,10 +80,9 @@ public final class NodeModeFile {
       List<String> tokens = List.of(file.readText().orElse("").strip().split(" "));
       return Arrays.stream(Mode.values())
           .filter(mode -> mode.externalName().equals(tokens.getFirst()))
-          .map(
-              mode ->
-                  new Switches(
-                      mode, tokens.contains(STAY), tokens.contains(LOCAL_STAY), reasonIn(tokens)))
+          .map(mode ->
+              new Switches(
+                  mode, tokens.contains(STAY), tokens.contains(LOCAL_STAY), reasonIn(tokens)))
           .findFirst()
           .orElse(Switches.DEFAULT);
     } catch (StoreException | IllegalArgumentException e) {

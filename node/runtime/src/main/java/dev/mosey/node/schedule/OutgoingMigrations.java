@@ -249,9 +249,8 @@ final class OutgoingMigrations {
     BalanceDecision decision = policy.decide(input, random);
     newStays.putAll(decision.stays());
     if (acceptingPeers.size() < peers.size()) {
-      newStays.replaceAll(
-          (id, stay) ->
-              stay.reason() == StayReason.NO_FRESH_PEER ? Stay.because(StayReason.NO_ROOM) : stay);
+      newStays.replaceAll((id, stay) ->
+          stay.reason() == StayReason.NO_FRESH_PEER ? Stay.because(StayReason.NO_ROOM) : stay);
     }
     newStays.replaceAll((id, stay) -> withDetail(guests.get(id), stay, now));
     stays = newStays;
@@ -393,9 +392,8 @@ final class OutgoingMigrations {
 
   private List<NodeState> peers(Map<NodeName, NodeState> states, long bootMillis) {
     return states.values().stream()
-        .filter(
-            state ->
-                !state.name().equals(self) && !targetBackOff.isBackingOff(state.name(), bootMillis))
+        .filter(state ->
+            !state.name().equals(self) && !targetBackOff.isBackingOff(state.name(), bootMillis))
         .toList();
   }
 
@@ -585,16 +583,13 @@ final class OutgoingMigrations {
   /** Returns a failure outcome for each migration that has timed out. */
   List<MoveOutcome> findTimedOut(long bootMillis) {
     return activeMigrations.values().stream()
-        .filter(
-            migration ->
-                bootMillis - migration.startedAtMillis()
-                    > settings.placement().migrationTimeout().toMillis())
+        .filter(migration ->
+            bootMillis - migration.startedAtMillis()
+                > settings.placement().migrationTimeout().toMillis())
         .filter(migration -> !isCopying(migration.departure().id()))
-        .map(
-            migration ->
-                MoveOutcome.refused(
-                    migration.departure().id(),
-                    "timed out waiting for the result of the migration"))
+        .map(migration ->
+            MoveOutcome.refused(
+                migration.departure().id(), "timed out waiting for the result of the migration"))
         .toList();
   }
 
@@ -633,12 +628,11 @@ final class OutgoingMigrations {
       boolean isAtOrigin =
           guest.spec().origin() != null && guest.spec().origin().node().equals(self);
       return DirectoryRules.singleNodeNotice(guest.spec())
-          .filter(
-              reason ->
-                  isAtOrigin
-                      && cluster.hosts().stream()
-                          .filter(host -> !host.equals(self))
-                          .noneMatch(Eligibility.of(guest.spec())::allowsName))
+          .filter(reason ->
+              isAtOrigin
+                  && cluster.hosts().stream()
+                      .filter(host -> !host.equals(self))
+                      .noneMatch(Eligibility.of(guest.spec())::allowsName))
           .map(reason -> MoveOutcome.refused(request.id(), reason))
           .orElse(null);
     }
@@ -660,13 +654,11 @@ final class OutgoingMigrations {
     metrics.put("mosey_moves_under_way", (double) activeMigrations.size());
     metrics.put("mosey_move_pause_seconds_total", totalDowntimeSeconds);
     metrics.putAll(downtime.samples());
-    links.forEach(
-        (node, link) -> {
-          metrics.put(
-              "mosey_link_round_trip_seconds{to=\"" + node + "\"}", link.roundTripSeconds());
-          metrics.put(
-              "mosey_link_carry_bytes_per_second{to=\"" + node + "\"}", link.carryBytesPerSecond());
-        });
+    links.forEach((node, link) -> {
+      metrics.put("mosey_link_round_trip_seconds{to=\"" + node + "\"}", link.roundTripSeconds());
+      metrics.put(
+          "mosey_link_carry_bytes_per_second{to=\"" + node + "\"}", link.carryBytesPerSecond());
+    });
     return metrics;
   }
 }

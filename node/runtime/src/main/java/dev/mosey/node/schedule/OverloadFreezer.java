@@ -79,14 +79,13 @@ final class OverloadFreezer {
   private static List<FreezePolicy.RunningGuest> runningGuests(List<GuestView> guests) {
     return guests.stream()
         .filter(guest -> guest.phase() == GuestActivity.RUNNING)
-        .map(
-            guest ->
-                new FreezePolicy.RunningGuest(
-                    guest.id(),
-                    guest.spec().priority(),
-                    guest.spec().move().saves() && !guest.spec().lock(),
-                    guest.rssBytes(),
-                    guest.imageBytes()))
+        .map(guest ->
+            new FreezePolicy.RunningGuest(
+                guest.id(),
+                guest.spec().priority(),
+                guest.spec().move().saves() && !guest.spec().lock(),
+                guest.rssBytes(),
+                guest.imageBytes()))
         .toList();
   }
 }

@@ -87,11 +87,10 @@ final class OwnerActivityGate {
     }
     List<ProcessId> candidates =
         migrations.localTasks().stream()
-            .filter(
-                id ->
-                    !id.home().equals(self)
-                        && !migrations.isMigrating(id)
-                        && !lastAttemptMillis.containsKey(id))
+            .filter(id ->
+                !id.home().equals(self)
+                    && !migrations.isMigrating(id)
+                    && !lastAttemptMillis.containsKey(id))
             .filter(id -> migrations.guest(id).spec().move().saves())
             .toList();
     if (candidates.isEmpty() || limit <= 0) {

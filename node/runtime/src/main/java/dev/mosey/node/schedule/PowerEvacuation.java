@@ -82,13 +82,12 @@ final class PowerEvacuation {
     if (isWaiting && nowMillis < deadlineMillis) {
       return false;
     }
-    unsavedTasks.forEach(
-        (id, reason) ->
-            LOG.warn(
-                "event=task-not-saved id={} before={} reason=\"{}\"",
-                id,
-                request.event().word(),
-                reason));
+    unsavedTasks.forEach((id, reason) ->
+        LOG.warn(
+            "event=task-not-saved id={} before={} reason=\"{}\"",
+            id,
+            request.event().word(),
+            reason));
     LOG.info(
         "event=power-down-ready before={} not_saved={}",
         request.event().word(),

@@ -174,10 +174,8 @@ public final class Scheduler {
       SortedMap<ProcessId, Stay> guests = new TreeMap<>(remainingTasks);
       guests
           .keySet()
-          .removeIf(
-              id ->
-                  id.home().equals(node)
-                      && remainingTasks.get(id).reason() != StayReason.NOT_SETTLED);
+          .removeIf(id ->
+              id.home().equals(node) && remainingTasks.get(id).reason() != StayReason.NOT_SETTLED);
       return new EvacuationResult(outcomes, guests);
     }
   }
@@ -243,9 +241,8 @@ public final class Scheduler {
 
   /** Creates the actor, which starts its rounds immediately. */
   public static Behavior<Command> create(SchedulerDependencies dependencies) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(timers -> new Scheduler(context, timers, dependencies).running()));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers -> new Scheduler(context, timers, dependencies).running()));
   }
 
   private Scheduler(
@@ -438,11 +435,10 @@ public final class Scheduler {
   private void resendOffers() {
     placement
         .refresh()
-        .ifPresent(
-            job -> {
-              long seconds = placement.stalledMillis(job) / 1_000;
-              context.getLog().warn("event=stands-still id={} seconds={}", job, seconds);
-            });
+        .ifPresent(job -> {
+          long seconds = placement.stalledMillis(job) / 1_000;
+          context.getLog().warn("event=stands-still id={} seconds={}", job, seconds);
+        });
   }
 
   private void onIdleTimeSampled(long idleMillis) {

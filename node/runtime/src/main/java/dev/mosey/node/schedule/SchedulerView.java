@@ -111,11 +111,10 @@ public record SchedulerView(
         cluster.eligibility(self, spec).withCheckpoint(requirements).withRefusals(rejections::get);
     long stalledMillis = job == null ? 0 : placement.stalledMillis(job);
     return PlacementObstacles.explain(job, spec, eligibility, capacities()).stream()
-        .map(
-            candidate ->
-                candidate.could() && stalledMillis > 0
-                    ? withStallNote(candidate, stalledMillis)
-                    : candidate)
+        .map(candidate ->
+            candidate.could() && stalledMillis > 0
+                ? withStallNote(candidate, stalledMillis)
+                : candidate)
         .map(this::withClosedReason)
         .toList();
   }

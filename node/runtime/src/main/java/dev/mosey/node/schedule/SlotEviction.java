@@ -27,9 +27,8 @@ final class SlotEviction {
       Collection<GuestView> guests, ClusterView cluster, boolean isOpen, ClockReading now) {
     List<Slots.Running> slots =
         guests.stream()
-            .filter(
-                guest ->
-                    guest.phase() == GuestActivity.RUNNING && guest.spec().options().isSpread())
+            .filter(guest ->
+                guest.phase() == GuestActivity.RUNNING && guest.spec().options().isSpread())
             .map(
                 guest -> new Slots.Running(guest.id(), now.epochMillis() - guest.arrivedAtMillis()))
             .toList();

@@ -85,12 +85,11 @@ final class FileWithdrawals {
   /** Completes when the hosts have answered or failed to. Fails if this node's own part does. */
   CompletableFuture<?> advance() {
     return queries
-        .queryLoads(
-            view ->
-                view.reports().stream()
-                    .filter(this::hasSnapshot)
-                    .map(report -> report.host().node())
-                    .toList())
+        .queryLoads(view ->
+            view.reports().stream()
+                .filter(this::hasSnapshot)
+                .map(report -> report.host().node())
+                .toList())
         .thenCompose(this::withdrawFrom);
   }
 

@@ -140,13 +140,12 @@ public final class SnapshotAnnouncer {
             .filter(this::isHost)
             .map(MembershipView.Node::name)
             .filter(host -> partners.denialReason(cluster.self(), host) == null)
-            .map(
-                host ->
-                    send(
-                        host,
-                        partners.clusterOf(host).equals(partners.clusterOf(cluster.self()))
-                            ? full
-                            : forPartners))
+            .map(host ->
+                send(
+                    host,
+                    partners.clusterOf(host).equals(partners.clusterOf(cluster.self()))
+                        ? full
+                        : forPartners))
             .toList());
   }
 

@@ -37,10 +37,8 @@ final class CommandLookup {
     this.cwd = cwd;
     this.environment = environment;
     directories.add(cwd.toString());
-    FIXED_VARIABLES.forEach(
-        name ->
-            Optional.ofNullable(environment.get(name))
-                .ifPresent(value -> variables.set(name, value)));
+    FIXED_VARIABLES.forEach(name ->
+        Optional.ofNullable(environment.get(name)).ifPresent(value -> variables.set(name, value)));
   }
 
   /** Expands the home, current or submission directory. */

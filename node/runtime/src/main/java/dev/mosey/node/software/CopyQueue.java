@@ -96,13 +96,12 @@ public final class CopyQueue {
     String failure = null;
     try {
       try {
-        work.run(
-            percent -> {
-              if (percent > attempt.percent) {
-                attempt.percent = percent;
-                report();
-              }
-            });
+        work.run(percent -> {
+          if (percent > attempt.percent) {
+            attempt.percent = percent;
+            report();
+          }
+        });
       } catch (SnapshotStore.FullException e) {
         store.deleteUnusedContent();
         throw e;
@@ -147,22 +146,19 @@ public final class CopyQueue {
   public synchronized List<CopyStatus> report() {
     attempts.values().removeIf(attempt -> attempt.hasEndedBefore(FAILURE_LIFETIME));
     Map<String, CopyStatus> states = new TreeMap<>();
-    attempts.forEach(
-        (id, attempt) ->
-            states.put(
+    attempts.forEach((id, attempt) ->
+        states.put(
+            id,
+            new CopyStatus(
+                attempt.home,
                 id,
-                new CopyStatus(
-                    attempt.home,
-                    id,
-                    attempt.failure.isDone() ? CopyStatus.State.FAILED : CopyStatus.State.COPYING,
-                    attempt.percent)));
+                attempt.failure.isDone() ? CopyStatus.State.FAILED : CopyStatus.State.COPYING,
+                attempt.percent)));
     store
         .snapshots()
-        .forEach(
-            copy ->
-                states.put(
-                    copy.id(),
-                    new CopyStatus(copy.home(), copy.id(), CopyStatus.State.READY, 100)));
+        .forEach(copy ->
+            states.put(
+                copy.id(), new CopyStatus(copy.home(), copy.id(), CopyStatus.State.READY, 100)));
     List<CopyStatus> current = List.copyOf(states.values());
     if (!current.equals(reported)) {
       reported = current;

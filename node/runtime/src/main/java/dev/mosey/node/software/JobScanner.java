@@ -230,9 +230,8 @@ public final class JobScanner {
         SHELLS.contains(shell.name())
             && !environment.containsKey("BASH_ENV")
             && options.stream()
-                .noneMatch(
-                    option ->
-                        option.equals("--login") || hasFlag(option, 'l') || hasFlag(option, 'i'));
+                .noneMatch(option ->
+                    option.equals("--login") || hasFlag(option, 'l') || hasFlag(option, 'i'));
     if (operand >= line.size()) {
       return;
     }

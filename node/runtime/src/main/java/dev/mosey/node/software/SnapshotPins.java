@@ -41,11 +41,10 @@ public final class SnapshotPins {
     return now - startedNanos < STARTUP_NANOS
         || !byHome.containsKey(self)
         || byHome.entrySet().stream()
-            .anyMatch(
-                home ->
-                    home.getValue().ids().contains(id)
-                        && (home.getKey().equals(self)
-                            || now - home.getValue().atNanos() < ANNOUNCEMENT_NANOS))
+            .anyMatch(home ->
+                home.getValue().ids().contains(id)
+                    && (home.getKey().equals(self)
+                        || now - home.getValue().atNanos() < ANNOUNCEMENT_NANOS))
         || hasGuests(id);
   }
 

@@ -243,11 +243,10 @@ public final class SoftwareService implements AutoCloseable {
 
   /** Answers another node's request for a snapshot. */
   public void serve(String line, InputStream in, OutputStream out) throws IOException {
-    onPlatformThread(
-        () -> {
-          transfer.serve(line, in, out);
-          return line;
-        });
+    onPlatformThread(() -> {
+      transfer.serve(line, in, out);
+      return line;
+    });
   }
 
   /** Returns why this node cannot run tasks in its store, or null; blocks. */
@@ -295,27 +294,25 @@ public final class SoftwareService implements AutoCloseable {
 
   /** Closes unused copies and deletes expired ones, in the background. */
   public void expire() {
-    captureThread.execute(
-        () -> {
-          groups.releaseIdle(pins::hasGuestsOfUser);
-          try {
-            store.closeUnused(System.currentTimeMillis());
-            store.expire();
-          } catch (IOException e) {
-            LOG.warn("event=snapshot-not-deleted reason=\"{}\"", CopyQueue.describe(e));
-          }
-          queue.report();
-        });
+    captureThread.execute(() -> {
+      groups.releaseIdle(pins::hasGuestsOfUser);
+      try {
+        store.closeUnused(System.currentTimeMillis());
+        store.expire();
+      } catch (IOException e) {
+        LOG.warn("event=snapshot-not-deleted reason=\"{}\"", CopyQueue.describe(e));
+      }
+      queue.report();
+    });
   }
 
   /** Deletes the copies that no unfinished job needs; blocks. */
   public void clear() throws IOException {
-    onPlatformThread(
-        () -> {
-          store.clear();
-          queue.forgetFailures();
-          return queue.report();
-        });
+    onPlatformThread(() -> {
+      store.clear();
+      queue.forgetFailures();
+      return queue.report();
+    });
   }
 
   private static <T> T onPlatformThread(Callable<T> work) throws IOException {

@@ -117,10 +117,8 @@ public final class TaskSoftware implements JobSoftware {
     service.hostParts().updateHosts(snapshot);
     List<String> kept = new ArrayList<>(service.hostParts().keptPaths(snapshot));
     userDirectories(spec)
-        .filter(
-            path ->
-                ExportRules.isWithinAny(path, snapshot.roots())
-                    && !ExportRules.isSystemDirectory(path))
+        .filter(path ->
+            ExportRules.isWithinAny(path, snapshot.roots()) && !ExportRules.isSystemDirectory(path))
         .distinct()
         .forEach(kept::add);
     String homes = snapshot.installation();

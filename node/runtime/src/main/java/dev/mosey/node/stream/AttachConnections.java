@@ -118,19 +118,18 @@ final class AttachConnections {
     }
 
     private void copy(InputStream in, OutputStream out) throws IOException {
-      Pump.run(
-          () -> {
-            int count = in.read(buffer);
-            if (count < 0) {
-              return Pump.END;
-            }
-            out.write(buffer, 0, count);
-            out.flush();
-            if (count == buffer.length && count < BUFFER_BYTES_MAX) {
-              buffer = new byte[Math.min(4 * count, BUFFER_BYTES_MAX)];
-            }
-            return count;
-          });
+      Pump.run(() -> {
+        int count = in.read(buffer);
+        if (count < 0) {
+          return Pump.END;
+        }
+        out.write(buffer, 0, count);
+        out.flush();
+        if (count == buffer.length && count < BUFFER_BYTES_MAX) {
+          buffer = new byte[Math.min(4 * count, BUFFER_BYTES_MAX)];
+        }
+        return count;
+      });
     }
 
     @Override
@@ -143,12 +142,11 @@ final class AttachConnections {
       idle.addFirst(this);
       CompletableFuture.delayedExecutor(
               IDLE_MILLIS, TimeUnit.MILLISECONDS, Thread::startVirtualThread)
-          .execute(
-              () -> {
-                if (idle.remove(this)) {
-                  disconnect();
-                }
-              });
+          .execute(() -> {
+            if (idle.remove(this)) {
+              disconnect();
+            }
+          });
     }
 
     private void disconnect() {

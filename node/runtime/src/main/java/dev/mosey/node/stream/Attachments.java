@@ -179,15 +179,14 @@ public final class Attachments {
     attachment.onClientConnected();
     try {
       DataInputStream frames = new DataInputStream(in);
-      Pump.run(
-          () -> {
-            AttachFrame frame = AttachFrame.read(frames);
-            if (frame == null) {
-              return Pump.END;
-            }
-            attachment.handleFrame(frame);
-            return frame.bytes().length;
-          });
+      Pump.run(() -> {
+        AttachFrame frame = AttachFrame.read(frames);
+        if (frame == null) {
+          return Pump.END;
+        }
+        attachment.handleFrame(frame);
+        return frame.bytes().length;
+      });
     } finally {
       attachment.onClientDisconnected();
     }

@@ -99,13 +99,12 @@ public final class BaseCopy implements AutoCloseable {
   @Override
   public void close() {
     isStopped = true;
-    completion.thenRun(
-        () -> {
-          try {
-            Files.deleteIfExists(file);
-          } catch (IOException e) {
-            LOG.debug("event=base-not-deleted path={}", file, e);
-          }
-        });
+    completion.thenRun(() -> {
+      try {
+        Files.deleteIfExists(file);
+      } catch (IOException e) {
+        LOG.debug("event=base-not-deleted path={}", file, e);
+      }
+    });
   }
 }

@@ -217,12 +217,11 @@ public final class BlobConnectionPool implements AutoCloseable {
    * Breaks all connections to these nodes. Closes the TCP sockets, because closing TLS can block.
    */
   synchronized void disconnect(Predicate<NodeName> nodes) {
-    peersBySocket.forEach(
-        (socket, node) -> {
-          if (nodes.test(node)) {
-            close(socket);
-          }
-        });
+    peersBySocket.forEach((socket, node) -> {
+      if (nodes.test(node)) {
+        close(socket);
+      }
+    });
   }
 
   private synchronized Connection takeIdle(InetSocketAddress address) {

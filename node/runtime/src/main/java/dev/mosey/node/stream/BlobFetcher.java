@@ -129,14 +129,13 @@ public final class BlobFetcher implements BlobSource, AutoCloseable {
     BaseCopy copy = new BaseCopy(source, base, file);
     Thread.ofVirtual()
         .name("blob-base")
-        .start(
-            () -> {
-              try {
-                copy.transfer(() -> openLocalOrRemote(source, base));
-              } finally {
-                preCopyPermits.release();
-              }
-            });
+        .start(() -> {
+          try {
+            copy.transfer(() -> openLocalOrRemote(source, base));
+          } finally {
+            preCopyPermits.release();
+          }
+        });
     return copy;
   }
 

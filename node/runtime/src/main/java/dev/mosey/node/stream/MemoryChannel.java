@@ -72,11 +72,10 @@ public final class MemoryChannel implements AutoCloseable {
 
   /** Relays in both directions once the helper has connected, until either side closes. */
   CompletableFuture<Void> relay(InputStream in, OutputStream out) {
-    helper.thenAccept(
-        local -> {
-          pump(in, Channels.newOutputStream(local));
-          pump(Channels.newInputStream(local), out);
-        });
+    helper.thenAccept(local -> {
+      pump(in, Channels.newOutputStream(local));
+      pump(Channels.newInputStream(local), out);
+    });
     return closed;
   }
 
@@ -85,19 +84,18 @@ public final class MemoryChannel implements AutoCloseable {
     Thread.ofPlatform()
         .daemon()
         .name("memory-relay")
-        .start(
-            () -> {
-              byte[] buffer = new byte[BUFFER_BYTES];
-              try {
-                for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
-                  out.write(buffer, 0, count);
-                }
-              } catch (IOException e) {
-                LOG.debug("event=memory-relay-ended reason=\"{}\"", e.toString());
-              } finally {
-                close();
-              }
-            });
+        .start(() -> {
+          byte[] buffer = new byte[BUFFER_BYTES];
+          try {
+            for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
+              out.write(buffer, 0, count);
+            }
+          } catch (IOException e) {
+            LOG.debug("event=memory-relay-ended reason=\"{}\"", e.toString());
+          } finally {
+            close();
+          }
+        });
   }
 
   /** Ends the copy, which both helpers notice. Does not block. */
@@ -110,13 +108,12 @@ public final class MemoryChannel implements AutoCloseable {
 
   /** Closing a TLS socket waits for a blocked writer. */
   private static void closeInBackground(Closeable resource) {
-    Thread.startVirtualThread(
-        () -> {
-          try {
-            resource.close();
-          } catch (IOException e) {
-            LOG.debug("event=memory-relay-ended reason=\"{}\"", e.toString());
-          }
-        });
+    Thread.startVirtualThread(() -> {
+      try {
+        resource.close();
+      } catch (IOException e) {
+        LOG.debug("event=memory-relay-ended reason=\"{}\"", e.toString());
+      }
+    });
   }
 }

@@ -37,12 +37,11 @@ public final class MemoryTransfers {
     MemoryChannel channel = new MemoryChannel();
     expected.put(line, channel);
     CompletableFuture.delayedExecutor(CONNECT_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
-        .execute(
-            () -> {
-              if (expected.remove(line, channel)) {
-                channel.close();
-              }
-            });
+        .execute(() -> {
+          if (expected.remove(line, channel)) {
+            channel.close();
+          }
+        });
     return channel;
   }
 

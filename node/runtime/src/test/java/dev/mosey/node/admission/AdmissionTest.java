@@ -62,24 +62,23 @@ class AdmissionTest {
   /** Admits a job that gets these fields on this occasion. */
   private Draft admit(Occasion occasion, String fields) {
     return admission
-        .admit(
-            _ ->
-                switch (occasion) {
-                  case SUBMISSION, DRY_RUN ->
-                      Draft.submitted(
-                          ALPHA,
-                          request(fields).parseBody(SubmitRequest.class),
-                          job(fields),
-                          occasion == Occasion.DRY_RUN);
-                  case FORWARDED -> Draft.forwarded(ALPHA, job(fields));
-                  case UPDATE, RETRY ->
-                      Draft.changed(
-                          occasion,
-                          ALPHA,
-                          job("'name':'old'"),
-                          new JobChanges(request(fields)),
-                          Instant.EPOCH);
-                })
+        .admit(_ ->
+            switch (occasion) {
+              case SUBMISSION, DRY_RUN ->
+                  Draft.submitted(
+                      ALPHA,
+                      request(fields).parseBody(SubmitRequest.class),
+                      job(fields),
+                      occasion == Occasion.DRY_RUN);
+              case FORWARDED -> Draft.forwarded(ALPHA, job(fields));
+              case UPDATE, RETRY ->
+                  Draft.changed(
+                      occasion,
+                      ALPHA,
+                      job("'name':'old'"),
+                      new JobChanges(request(fields)),
+                      Instant.EPOCH);
+            })
         .join();
   }
 

@@ -39,9 +39,8 @@ class ArchitectureChoiceTest {
 
   private static List<String> hosts(JobSpec spec) {
     return Stream.of(PC, ARM)
-        .filter(
-            node ->
-                Eligibility.of(spec).allows(new NodeProfile.Member(node.name(), node.resources())))
+        .filter(node ->
+            Eligibility.of(spec).allows(new NodeProfile.Member(node.name(), node.resources())))
         .map(node -> node.name().value())
         .toList();
   }
@@ -60,11 +59,8 @@ class ArchitectureChoiceTest {
     assertThat(admit(JOB).options().has(OptionKey.SYSTEM)).isFalse();
     assertThat(admit(withArch(JOB, "x86_64", "aarch64")).options().get(OptionKey.SYSTEM))
         .contains(OptionKey.Machine.HOST);
-    assertThatThrownBy(
-            () ->
-                admit(
-                    withArch(
-                        JOB.toBuilder().options(JOB.options().withHomeSystem()).build(), "any")))
+    assertThatThrownBy(() ->
+            admit(withArch(JOB.toBuilder().options(JOB.options().withHomeSystem()).build(), "any")))
         .isInstanceOf(ApiException.class);
   }
 

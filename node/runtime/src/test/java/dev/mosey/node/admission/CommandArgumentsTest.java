@@ -52,11 +52,9 @@ final class CommandArgumentsTest {
     assertThatThrownBy(
             () -> CommandArguments.check(request(List.of("true", "{}{}"), lines, Map.of())))
         .hasMessageContaining("argument 1 is too long: 140000 bytes");
-    assertThatThrownBy(
-            () ->
-                CommandArguments.check(
-                    request(
-                        List.of("true"), List.of("a", "y".repeat(ARGUMENT_BYTES_MAX)), Map.of())))
+    assertThatThrownBy(() ->
+            CommandArguments.check(
+                request(List.of("true"), List.of("a", "y".repeat(ARGUMENT_BYTES_MAX)), Map.of())))
         .hasMessageContaining("line 2 of the list is too long: 131071 bytes");
   }
 
@@ -65,10 +63,8 @@ final class CommandArgumentsTest {
     List<String> arguments = new ArrayList<>(Collections.nCopies(20, "y".repeat(100_000)));
     assertThatCode(() -> CommandArguments.check(request(arguments, List.of(), Map.of())))
         .doesNotThrowAnyException();
-    assertThatThrownBy(
-            () ->
-                CommandArguments.check(
-                    request(arguments, List.of(), Map.of("A", "y".repeat(100_000)))))
+    assertThatThrownBy(() ->
+            CommandArguments.check(request(arguments, List.of(), Map.of("A", "y".repeat(100_000)))))
         .hasMessageContaining("in total");
   }
 

@@ -226,20 +226,19 @@ class SubmitRulesTest {
     JobSpec spec = toSpec("{'command':['x'],'cwd':'/','exclusive':true,'not':['n64']}");
     List<MembershipView.Node> nodes =
         Stream.of(4, 8, 64)
-            .map(
-                cores ->
-                    new MembershipView.Node(
-                        NodeName.of("n" + cores),
-                        "",
-                        true,
-                        true,
-                        0,
-                        null,
-                        true,
-                        Resources.NONE
-                            .with(Resources.EXCLUSIVE, 1)
-                            .with(Resources.NODE_CORES, cores)
-                            .with(Resources.GPU, 3)))
+            .map(cores ->
+                new MembershipView.Node(
+                    NodeName.of("n" + cores),
+                    "",
+                    true,
+                    true,
+                    0,
+                    null,
+                    true,
+                    Resources.NONE
+                        .with(Resources.EXCLUSIVE, 1)
+                        .with(Resources.NODE_CORES, cores)
+                        .with(Resources.GPU, 3)))
             .toList();
     JobSpec charged = NodeRequirements.withChargedCores(spec, nodes);
     assertThat(Loads.demand(charged.resources())).isEqualTo(8);

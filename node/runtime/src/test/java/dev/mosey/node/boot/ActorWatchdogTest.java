@@ -33,13 +33,12 @@ class ActorWatchdogTest {
 
   private static ActorRef<String> spawnActor() {
     return kit.spawn(
-        Behaviors.receiveMessage(
-            message -> {
-              if (message.equals("stop")) {
-                return Behaviors.stopped();
-              }
-              throw new IllegalStateException("injected failure");
-            }));
+        Behaviors.receiveMessage(message -> {
+          if (message.equals("stop")) {
+            return Behaviors.stopped();
+          }
+          throw new IllegalStateException("injected failure");
+        }));
   }
 
   @Test

@@ -70,17 +70,13 @@ class CheckConfMainTest {
                 + " between 0 and 100",
             "mos_checkconf: mosd.conf:7: invalid value '9999' for mosd.schedule.enquiries: must be"
                 + " between 0 and 256")
-        .anyMatch(
-            line ->
-                line.startsWith(
-                    "mos_checkconf: mosd.conf:8: invalid value '0s' for mosd.stream.stall"))
-        .anyMatch(
-            line ->
-                line.startsWith(
-                    "mos_checkconf: mosd.conf:9: invalid value '3' for mosd.store.books.open"))
-        .anyMatch(
-            line ->
-                line.startsWith("mos_checkconf: MOSD_SPEED: invalid value 'quick' for mosd.speed"));
+        .anyMatch(line ->
+            line.startsWith("mos_checkconf: mosd.conf:8: invalid value '0s' for mosd.stream.stall"))
+        .anyMatch(line ->
+            line.startsWith(
+                "mos_checkconf: mosd.conf:9: invalid value '3' for mosd.store.books.open"))
+        .anyMatch(line ->
+            line.startsWith("mos_checkconf: MOSD_SPEED: invalid value 'quick' for mosd.speed"));
     assertThat(stderrLines()).filteredOn(line -> line.startsWith("mos_checkconf: ")).hasSize(9);
   }
 

@@ -119,10 +119,8 @@ class ExactSchedulerTest {
     assertThatThrownBy(() -> scheduler.scheduleOnce(Duration.ZERO, () -> {}, context))
         .isInstanceOf(IllegalStateException.class)
         .hasCauseInstanceOf(SchedulerException.class);
-    assertThatThrownBy(
-            () ->
-                scheduler.scheduleAtFixedRate(
-                    Duration.ZERO, Duration.ofSeconds(1), () -> {}, context))
+    assertThatThrownBy(() ->
+            scheduler.scheduleAtFixedRate(Duration.ZERO, Duration.ofSeconds(1), () -> {}, context))
         .isInstanceOf(IllegalStateException.class)
         .hasCauseInstanceOf(SchedulerException.class);
   }

@@ -62,14 +62,13 @@ final class SettingDeclarationsTest {
   @Test
   void everySettingHasText() {
     assertThat(SETTINGS).hasSizeGreaterThan(200);
-    SETTINGS.forEach(
-        (key, value) ->
-            assertThat(value.origin().comments())
-                .as(key)
-                .first()
-                .asString()
-                .isNotBlank()
-                .doesNotContain("Range:"));
+    SETTINGS.forEach((key, value) ->
+        assertThat(value.origin().comments())
+            .as(key)
+            .first()
+            .asString()
+            .isNotBlank()
+            .doesNotContain("Range:"));
   }
 
   @Test
@@ -87,21 +86,20 @@ final class SettingDeclarationsTest {
   @Test
   @Tag("extended")
   void everyNumericSettingAcceptsExactlyItsRange() {
-    SETTINGS.forEach(
-        (key, value) -> {
-          String defaultText = value.unwrapped().toString();
-          if ((defaultText.equals(ConfigSection.AUTO) && !AUTO_TEXT_SETTINGS.contains(key))
-              || defaultText.matches("-?\\d+(\\.\\d+)? ?[A-Za-z]*")
-              || value.origin().comments().toString().contains("Range:")) {
-            assertThat(errors(key, defaultText)).as("default of %s", key).isEmpty();
-            NumericType type = typeOf(key);
-            SettingRange range = SettingRange.of(key);
-            assertBound(key, range.min(type::get), type.step.negate());
-            if (range.maxText() != null) {
-              assertBound(key, range.max(type::get, /* typeMax= */ null), type.step);
-            }
-          }
-        });
+    SETTINGS.forEach((key, value) -> {
+      String defaultText = value.unwrapped().toString();
+      if ((defaultText.equals(ConfigSection.AUTO) && !AUTO_TEXT_SETTINGS.contains(key))
+          || defaultText.matches("-?\\d+(\\.\\d+)? ?[A-Za-z]*")
+          || value.origin().comments().toString().contains("Range:")) {
+        assertThat(errors(key, defaultText)).as("default of %s", key).isEmpty();
+        NumericType type = typeOf(key);
+        SettingRange range = SettingRange.of(key);
+        assertBound(key, range.min(type::get), type.step.negate());
+        if (range.maxText() != null) {
+          assertBound(key, range.max(type::get, /* typeMax= */ null), type.step);
+        }
+      }
+    });
   }
 
   @Test

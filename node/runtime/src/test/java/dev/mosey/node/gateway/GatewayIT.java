@@ -219,10 +219,9 @@ final class GatewayIT {
       assertThat(watcher.eventTypesOf(firstJobId))
           .containsExactly("job-submitted", "job-started", "job-ended");
       assertThat(watcher.events())
-          .allMatch(
-              event ->
-                  EventWatcher.hasField(event, "name", "<b>")
-                      && EventWatcher.hasField(event, "node", "beta"));
+          .allMatch(event ->
+              EventWatcher.hasField(event, "name", "<b>")
+                  && EventWatcher.hasField(event, "node", "beta"));
       lastEventId = watcher.lastId();
     }
     String localJobId = submit(alpha(), validTask);
@@ -242,11 +241,10 @@ final class GatewayIT {
       assertThat(watcher.eventTypesOf(remoteJobId)).startsWith("job-submitted", "job-started");
       assertThat(watcher.events())
           .noneMatch(event -> EventWatcher.hasType(event, "reread"))
-          .anyMatch(
-              event ->
-                  EventWatcher.hasField(event, "tasks", "4")
-                      && EventWatcher.hasField(event, "state", "failed")
-                      && event.get("exit").get("code").asInt() == 1);
+          .anyMatch(event ->
+              EventWatcher.hasField(event, "tasks", "4")
+                  && EventWatcher.hasField(event, "state", "failed")
+                  && event.get("exit").get("code").asInt() == 1);
     }
   }
 
@@ -341,11 +339,10 @@ final class GatewayIT {
     JsonNode document = alpha().get("/openapi.json").json();
     assertThat(document.findValuesAsText("$ref"))
         .hasSizeGreaterThan(50)
-        .allSatisfy(
-            reference -> {
-              assertThat(reference).startsWith("#/components/schemas/");
-              assertThat(document.at(reference.substring(1)).isObject()).as(reference).isTrue();
-            });
+        .allSatisfy(reference -> {
+          assertThat(reference).startsWith("#/components/schemas/");
+          assertThat(document.at(reference.substring(1)).isObject()).as(reference).isTrue();
+        });
     Set<String> routesWithBody = new TreeSet<>();
     Set<String> nonJsonRoutes = new TreeSet<>();
     for (Map.Entry<String, JsonNode> path : document.get("paths").properties()) {

@@ -50,7 +50,7 @@ final class InvalidHttpRequestIT {
    * @param headers the headers to send in addition to the token
    * @param title text that the error's title must contain
    */
-  private record BadRequest(
+  record BadRequest(
       String request, String body, Map<String, String> headers, int status, String title) {
     @Override
     public String toString() {
@@ -291,13 +291,12 @@ final class InvalidHttpRequestIT {
     JsonNode node = http().get("/nodes/alpha").json();
     StringBuilder state = new StringBuilder();
     jobs.get("items")
-        .forEach(
-            job ->
-                state
-                    .append(job.get("id").asText())
-                    .append(job.get("state").asText())
-                    .append(job.get("priority").asInt())
-                    .append(job.path("host").asText()));
+        .forEach(job ->
+            state
+                .append(job.get("id").asText())
+                .append(job.get("state").asText())
+                .append(job.get("priority").asInt())
+                .append(job.path("host").asText()));
     return state + node.get("mode").asText() + http().get("/tunes").text();
   }
 

@@ -119,11 +119,10 @@ class HomeEffectsTest {
       home.placeOn(gamma.id());
       // A report from a newer session proves that no task of the previous session is still running.
       assertThat(home.store.blobs().has(image.blob().sha256())).isTrue();
-      ConditionWait.until(
-          () -> {
-            home.addHost("beta", 2, false);
-            return gamma.guests().size() == 1;
-          });
+      ConditionWait.until(() -> {
+        home.addHost("beta", 2, false);
+        return gamma.guests().size() == 1;
+      });
 
       Order.Start start =
           gamma.receivedOrders().stream()
@@ -155,11 +154,10 @@ class HomeEffectsTest {
                         case 1 -> CompletableFuture.failedFuture(new RuntimeException("away"));
                         case 2 -> throw new IllegalStateException("there is no such node");
                         default ->
-                            seenWaiting.thenApply(
-                                _ ->
-                                    Optional.of(
-                                        new BooksCommand.DependencyEnded(
-                                            job, null, List.of(Run.of(0)), List.of())));
+                            seenWaiting.thenApply(_ ->
+                                Optional.of(
+                                    new BooksCommand.DependencyEnded(
+                                        job, null, List.of(Run.of(0)), List.of())));
                       };
                     }))) {
       FakeHost gamma = home.addHost("gamma", 1, true);
@@ -254,11 +252,10 @@ class HomeEffectsTest {
       beta.reportExit(processId, Exit.code(0), new OutputEnds(5, 0));
       ConditionWait.until(() -> home.history().contains(processId));
 
-      ConditionWait.until(
-          () -> {
-            home.submit(spec("true"));
-            return !home.store.blobs().has(unreferencedBlob.sha256());
-          });
+      ConditionWait.until(() -> {
+        home.submit(spec("true"));
+        return !home.store.blobs().has(unreferencedBlob.sha256());
+      });
 
       assertThat(home.store.blobs().has(referencedBlob.sha256())).isTrue();
       assertThat(home.store.output().state(processId, 1).size()).isEqualTo(5);

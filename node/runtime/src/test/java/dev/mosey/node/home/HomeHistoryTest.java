@@ -197,10 +197,9 @@ class HomeHistoryTest {
     }
     try (TestHome home = new TestHome(directory.resolve("data"))) {
       home.awaitOpen();
-      ConditionWait.until(
-          () ->
-              jobs.stream()
-                  .allMatch(job -> home.history().find(job.process(ProcessId.SINGLE)).isPresent()));
+      ConditionWait.until(() ->
+          jobs.stream()
+              .allMatch(job -> home.history().find(job.process(ProcessId.SINGLE)).isPresent()));
     }
   }
 

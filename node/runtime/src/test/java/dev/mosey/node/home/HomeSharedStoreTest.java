@@ -94,10 +94,9 @@ class HomeSharedStoreTest {
         allJobs.addAll(acceptedJobs);
       }
       ConditionWait.until(() -> home.read(HomeView::liveTaskCount) == 0);
-      ConditionWait.until(
-          () ->
-              allJobs.stream()
-                  .allMatch(job -> home.history().find(job.process(ProcessId.SINGLE)).isPresent()));
+      ConditionWait.until(() ->
+          allJobs.stream()
+              .allMatch(job -> home.history().find(job.process(ProcessId.SINGLE)).isPresent()));
       assertThat(home.fatalErrors).isEmpty();
     }
   }
@@ -132,11 +131,10 @@ class HomeSharedStoreTest {
       JobId job = home.submit(SpecVariants.withEntries(spec("echo", "{}"), lines));
       Files.writeString(home.store.blobs().path(lines.sha256()), "[\"as it is!\"]");
       home.placeOn(beta.id());
-      ConditionWait.until(
-          () -> {
-            beta.report();
-            return home.stateOf(job).equals("done");
-          });
+      ConditionWait.until(() -> {
+        beta.report();
+        return home.stateOf(job).equals("done");
+      });
       assertThat(beta.receivedOrders())
           .filteredOn(Order.Start.class::isInstance)
           .allSatisfy(order -> assertThat(((Order.Start) order).entry()).isEqualTo("as it was"));

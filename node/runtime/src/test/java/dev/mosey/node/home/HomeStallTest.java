@@ -64,15 +64,14 @@ class HomeStallTest {
       JobId job = home.submit(spec("true"));
       home.actor.tell(new Home.NextChange(null, new CompletableFuture<>()));
       ProcessId remoteTask = ProcessId.parse("beta.1");
-      ConditionWait.until(
-          () -> {
-            CompletableFuture<Void> nextChange = new CompletableFuture<>();
-            home.actor.tell(new Home.NextChange(remoteTask, nextChange));
-            return nextChange
-                .completeOnTimeout(null, 1, TimeUnit.SECONDS)
-                .handle((result, failure) -> failure != null)
-                .join();
-          });
+      ConditionWait.until(() -> {
+        CompletableFuture<Void> nextChange = new CompletableFuture<>();
+        home.actor.tell(new Home.NextChange(remoteTask, nextChange));
+        return nextChange
+            .completeOnTimeout(null, 1, TimeUnit.SECONDS)
+            .handle((result, failure) -> failure != null)
+            .join();
+      });
       assertThat(home.stateOf(job)).isEqualTo("waiting");
     }
   }

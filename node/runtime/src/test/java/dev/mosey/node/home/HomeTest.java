@@ -67,12 +67,11 @@ class HomeTest {
       int recordsBefore = home.journal.recordCount.get();
       long ordersBefore = beta.ordersCount();
 
-      ConditionWait.until(
-          () -> {
-            beta.report();
-            home.find(job);
-            return beta.ordersCount() > ordersBefore;
-          });
+      ConditionWait.until(() -> {
+        beta.report();
+        home.find(job);
+        return beta.ordersCount() > ordersBefore;
+      });
 
       assertThat(home.journal.recordCount.get()).isEqualTo(recordsBefore);
     }

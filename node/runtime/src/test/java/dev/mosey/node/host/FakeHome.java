@@ -153,10 +153,9 @@ final class FakeHome {
     Map<String, Report.Guest> guestsByAttempt = new HashMap<>();
     report
         .guests()
-        .forEach(
-            reportedGuest ->
-                guestsByAttempt.put(
-                    reportedGuest.id() + "-" + reportedGuest.incarnation(), reportedGuest));
+        .forEach(reportedGuest ->
+            guestsByAttempt.put(
+                reportedGuest.id() + "-" + reportedGuest.incarnation(), reportedGuest));
     List<Order> orders = new ArrayList<>();
     for (TaskRecord task : List.copyOf(tasks.values())) {
       if (!host.equals(task.host) || isFinished(task)) {

@@ -119,14 +119,13 @@ final class TwoHostCluster implements AutoCloseable {
 
   private BlobSource blobSource(NodeName node) {
     return (from, blob) ->
-        CompletableFuture.supplyAsync(
-            () -> {
-              try (InputStream bytes = blobs.get(from.getFirst()).open(blob.sha256())) {
-                return blobs.get(node).put(bytes);
-              } catch (IOException e) {
-                throw new IllegalStateException(e);
-              }
-            });
+        CompletableFuture.supplyAsync(() -> {
+          try (InputStream bytes = blobs.get(from.getFirst()).open(blob.sha256())) {
+            return blobs.get(node).put(bytes);
+          } catch (IOException e) {
+            throw new IllegalStateException(e);
+          }
+        });
   }
 
   private void sendUnreliably(HostId from, NodeName to, WireMessage message) {

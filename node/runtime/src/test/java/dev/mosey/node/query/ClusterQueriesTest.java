@@ -110,12 +110,11 @@ class ClusterQueriesTest {
     nodes.put(
         BETA,
         new MembershipView.Node(BETA, "b:1", true, betaReachable, 0, null, true, Resources.NONE));
-    unreachableSince.forEach(
-        (name, since) ->
-            nodes.put(
-                name,
-                new MembershipView.Node(
-                    name, "c:1", false, false, since, null, false, Resources.NONE)));
+    unreachableSince.forEach((name, since) ->
+        nodes.put(
+            name,
+            new MembershipView.Node(
+                name, "c:1", false, false, since, null, false, Resources.NONE)));
     return new MembershipView(ALPHA, true, nodes);
   }
 

@@ -80,9 +80,8 @@ class SchedulerModesTest {
     fixture.publishGuests(GuestSamples.running(0, 4, LONG_AGO));
     fixture.advanceTime(100);
     assertThat(fixture.drainSentMessages())
-        .allMatch(
-            outgoing ->
-                outgoing.to().equals(ALPHA) || ((Invitation) outgoing.message()).slots() == 0);
+        .allMatch(outgoing ->
+            outgoing.to().equals(ALPHA) || ((Invitation) outgoing.message()).slots() == 0);
     fixture.offerCapacity(BETA, 1, 0, 4);
     fixture.offerCapacity(ALPHA, 1, 0, 4);
     setQueue(head(1, 6));

@@ -151,17 +151,16 @@ class SchedulerReservationTest {
   private void setQueue(Resources... requests) {
     List<QueueHead> heads =
         IntStream.range(0, requests.length)
-            .mapToObj(
-                i ->
-                    new QueueHead(
-                        new JobId(ALPHA, i + 1),
-                        GuestSamples.spec(MoveMode.NEVER, requests[i]),
-                        List.of(Run.of(0)),
-                        1,
-                        50,
-                        i,
-                        WALL_START_MILLIS,
-                        Set.of(ALPHA, GAMMA)))
+            .mapToObj(i ->
+                new QueueHead(
+                    new JobId(ALPHA, i + 1),
+                    GuestSamples.spec(MoveMode.NEVER, requests[i]),
+                    List.of(Run.of(0)),
+                    1,
+                    50,
+                    i,
+                    WALL_START_MILLIS,
+                    Set.of(ALPHA, GAMMA)))
             .toList();
     fixture.scheduler.tell(new Scheduler.QueueChanged(heads, heads.size(), Set.of()));
   }

@@ -580,10 +580,9 @@ class SchedulerTest {
                 .node())
         .isEqualTo(BETA);
     List<WhyView.Candidate> candidates =
-        fixture.read(
-            view ->
-                view.candidates(
-                    null, GuestSamples.spec(MoveMode.NEVER, Resources.NONE), Map.of(), null));
+        fixture.read(view ->
+            view.candidates(
+                null, GuestSamples.spec(MoveMode.NEVER, Resources.NONE), Map.of(), null));
     assertThat(candidates)
         .extracting(candidate -> candidate.node() + " " + candidate.could())
         .containsExactly("alpha false", "beta true", "gamma false");

@@ -20,14 +20,13 @@ class AttachConnectionsTest {
 
   /** Each connection delivers the next of the replies; null refuses the connection. */
   private AttachConnections host(String... replies) {
-    return new AttachConnections(
-        (_, line) -> {
-          String reply = replies[firstLines.size()];
-          firstLines.add(line);
-          return reply == null
-              ? null
-              : new BlobConnectionPool.Duplex(new Socket(), stream(reply), sent);
-        });
+    return new AttachConnections((_, line) -> {
+      String reply = replies[firstLines.size()];
+      firstLines.add(line);
+      return reply == null
+          ? null
+          : new BlobConnectionPool.Duplex(new Socket(), stream(reply), sent);
+    });
   }
 
   private static InputStream stream(String text) {

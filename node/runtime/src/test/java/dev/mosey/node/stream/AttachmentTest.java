@@ -179,11 +179,10 @@ class AttachmentTest {
         Thread.ofVirtual().start(() -> runUnchecked(() -> attachment.streamOutput(0, 0, out)));
     assertThat(AttachFrame.read(in).kind()).isEqualTo(AttachFrame.INPUT_AT);
     assertThat(AttachFrame.read(in))
-        .satisfies(
-            frame -> {
-              assertThat(frame.kind()).isEqualTo(AttachFrame.TERMINAL);
-              assertThat(frame.number()).isZero();
-            });
+        .satisfies(frame -> {
+          assertThat(frame.kind()).isEqualTo(AttachFrame.TERMINAL);
+          assertThat(frame.number()).isZero();
+        });
     synchronized (attachment) {
       attachment.onStopped();
       attachment.onOutput(1, "last words".getBytes(UTF_8));

@@ -110,12 +110,11 @@ class BlobFetcherTest {
 
   @Test
   void disconnectBreaksOpenStreamsOfMatchingNodes() throws IOException {
-    server.serveFiles(
-        (line, in, out, connection) -> {
-          out.write(new byte[] {'O', 'K', '\n'});
-          out.flush();
-          in.readAllBytes();
-        });
+    server.serveFiles((line, in, out, connection) -> {
+      out.write(new byte[] {'O', 'K', '\n'});
+      out.flush();
+      in.readAllBytes();
+    });
     try (BlobConnectionPool.Duplex stream = fetcher.open(ALPHA, BlobServer.FILES + "job")) {
       fetcher.disconnect(BETA::equals);
       stream.out().write(1);
@@ -348,14 +347,13 @@ class BlobFetcherTest {
             Socket server = new Socket(InetAddress.getLoopbackAddress(), targetPort)) {
           connections.incrementAndGet();
           CompletableFuture<Void> upstream =
-              CompletableFuture.runAsync(
-                  () -> {
-                    try {
-                      client.getInputStream().transferTo(server.getOutputStream());
-                    } catch (IOException ignored) {
-                      // The connection was closed while forwarding in the other direction.
-                    }
-                  });
+              CompletableFuture.runAsync(() -> {
+                try {
+                  client.getInputStream().transferTo(server.getOutputStream());
+                } catch (IOException ignored) {
+                  // The connection was closed while forwarding in the other direction.
+                }
+              });
           byte[] buffer = new byte[16_384];
           int remaining = bytesPerConnection;
           for (int count = 0; remaining > 0 && count >= 0; remaining -= count) {
@@ -383,14 +381,13 @@ class BlobFetcherTest {
   @Test
   void writesOfAnySizeArriveWithoutFlushOrFurtherData() throws IOException {
     int[] sizes = {1, 16_384, 16_385, 5, 131_072, 1_000_003, 7};
-    server.serveFiles(
-        (line, in, out, connection) -> {
-          BlobServer.send(out, "OK");
-          byte[] buffer = new byte[2 << 20];
-          for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
-            out.write(buffer, 0, count);
-          }
-        });
+    server.serveFiles((line, in, out, connection) -> {
+      BlobServer.send(out, "OK");
+      byte[] buffer = new byte[2 << 20];
+      for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
+        out.write(buffer, 0, count);
+      }
+    });
     try (BlobConnectionPool.Duplex stream = fetcher.open(ALPHA, BlobServer.FILES + "job")) {
       for (int size : sizes) {
         byte[] bytes = randomBytes(size, size);

@@ -147,14 +147,12 @@ public final class ExecutionLog {
     return listFiles(home.directory().resolve("data/blobs").toFile())
         .flatMap(ExecutionLog::listFiles)
         .filter(file -> file.getName().length() == BLOB_NAME_LENGTH)
-        .flatMap(
-            file ->
-                countPattern
-                    .matcher(content(file))
-                    .results()
-                    .map(
-                        match ->
-                            new StoredCheckpoint(file.toPath(), Integer.parseInt(match.group(1)))))
+        .flatMap(file ->
+            countPattern
+                .matcher(content(file))
+                .results()
+                .map(
+                    match -> new StoredCheckpoint(file.toPath(), Integer.parseInt(match.group(1)))))
         .sorted(Comparator.comparingInt(StoredCheckpoint::count))
         .toList();
   }

@@ -116,12 +116,11 @@ public final class TestCluster implements AutoCloseable {
    */
   public TestCluster awaitUp(int count) {
     Set<String> runningNames = new TreeSet<>();
-    forEachNode(
-        node -> {
-          if (node.isAlive()) {
-            runningNames.add(node.name());
-          }
-        });
+    forEachNode(node -> {
+      if (node.isAlive()) {
+        runningNames.add(node.name());
+      }
+    });
     if (runningNames.size() != count) {
       throw new AssertionError(runningNames + " are running, expected " + count);
     }

@@ -61,9 +61,8 @@ final class HomeUnreachableIT {
   void guestsRunUntilLeaseExpiresAndRecoverWhenHomeReturns() {
     List<String> longLeaseJobs =
         Stream.of("never", "restart", "checkpoint")
-            .map(
-                moveMode ->
-                    submit(executionLog.countingJob(COUNT, 0.1, "back").move(moveMode).lease(120)))
+            .map(moveMode ->
+                submit(executionLog.countingJob(COUNT, 0.1, "back").move(moveMode).lease(120)))
             .toList();
     String checkpointingJob =
         submit(

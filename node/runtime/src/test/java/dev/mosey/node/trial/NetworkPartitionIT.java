@@ -229,10 +229,9 @@ final class NetworkPartitionIT {
     }
 
     cluster.awaitUp(3);
-    logOffsets.forEach(
-        (node, offset) ->
-            assertThat(node.sessionLog().substring(offset))
-                .doesNotContain("event=removed-from-cluster"));
+    logOffsets.forEach((node, offset) ->
+        assertThat(node.sessionLog().substring(offset))
+            .doesNotContain("event=removed-from-cluster"));
   }
 
   /** Starts a job on the other of two nodes. The job may later restart on its home. */

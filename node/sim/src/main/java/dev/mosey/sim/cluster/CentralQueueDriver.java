@@ -85,9 +85,8 @@ final class CentralQueueDriver implements Driver {
   private List<Machine> bestHosts(int task, Map<Machine, Reservation> reservations) {
     return Stream.of(cluster.machines)
         .filter(machine -> cluster.fits(task, machine))
-        .filter(
-            machine ->
-                !reservations.containsKey(machine) || canBackfill(task, reservations.get(machine)))
+        .filter(machine ->
+            !reservations.containsKey(machine) || canBackfill(task, reservations.get(machine)))
         .sorted(PREFERENCE)
         .limit(tasks.job(task).nodeCount())
         .toList();

@@ -30,11 +30,9 @@ public record Comparison(String workload, Map<String, List<SimulationResult>> ou
           policy,
           LongStream.rangeClosed(1, seeds)
               .parallel()
-              .mapToObj(
-                  seed ->
-                      Simulation.run(
-                              Workloads.of(workload, nodes, tasks, seed), policy, tunes, seed)
-                          .statistics())
+              .mapToObj(seed ->
+                  Simulation.run(Workloads.of(workload, nodes, tasks, seed), policy, tunes, seed)
+                      .statistics())
               .toList());
     }
     return new Comparison(workload, outcomes);

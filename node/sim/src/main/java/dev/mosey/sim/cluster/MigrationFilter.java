@@ -10,13 +10,12 @@ final class MigrationFilter {
   static boolean mayEverMigrate(SimulatedCluster cluster) {
     double speed = cluster.machines[0].spec.speed();
     return Stream.of(cluster.machines)
-        .anyMatch(
-            machine ->
-                cluster.tasks.hasPrograms()
-                    || machine.runningCount() > machine.spec.cores()
-                    || machine.spec.speed() != speed
-                    || !machine.spec.curve().isFlat()
-                    || isMemoryHalfUsed(machine));
+        .anyMatch(machine ->
+            cluster.tasks.hasPrograms()
+                || machine.runningCount() > machine.spec.cores()
+                || machine.spec.speed() != speed
+                || !machine.spec.curve().isFlat()
+                || isMemoryHalfUsed(machine));
   }
 
   /** False if no batch task on the source fits on a machine that could serve the task better. */

@@ -116,17 +116,16 @@ public final class OpportunityPaper {
     TextTable table =
         new TextTable("strategy", "scenarios", "slowdown", "95%", "on shared", "published");
     int commonCount = slowdowns.values().stream().mapToInt(List::size).min().orElse(0);
-    slowdowns.forEach(
-        (strategy, values) -> {
-          Estimate estimate = Estimate.of(values);
-          table.add(
-              strategy,
-              values.size(),
-              estimate.mean(),
-              "+-" + estimate.halfWidthText(),
-              Estimate.of(values.subList(0, commonCount)).mean(),
-              PUBLISHED_SLOWDOWNS.getOrDefault(strategy, "-"));
-        });
+    slowdowns.forEach((strategy, values) -> {
+      Estimate estimate = Estimate.of(values);
+      table.add(
+          strategy,
+          values.size(),
+          estimate.mean(),
+          "+-" + estimate.halfWidthText(),
+          Estimate.of(values.subList(0, commonCount)).mean(),
+          PUBLISHED_SLOWDOWNS.getOrDefault(strategy, "-"));
+    });
     return table;
   }
 }

@@ -212,12 +212,11 @@ final class SimulatedScheduler implements PlacementLoop.Environment {
 
   /** Queues work for this session, which is dropped if the machine is down. */
   private void post(Runnable work) {
-    network.post(
-        () -> {
-          if (node.machine.isUp && node.scheduler == this) {
-            work.run();
-          }
-        });
+    network.post(() -> {
+      if (node.machine.isUp && node.scheduler == this) {
+        work.run();
+      }
+    });
   }
 
   @Override

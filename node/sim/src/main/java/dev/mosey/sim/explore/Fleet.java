@@ -82,11 +82,10 @@ public final class Fleet implements ModelEnvironment {
   final FleetNetwork network;
   private final FleetInvariants invariants = new FleetInvariants(this);
   private final PriorityQueue<Event> queue =
-      new PriorityQueue<>(
-          (a, b) ->
-              a.dueMillis != b.dueMillis
-                  ? Long.compare(a.dueMillis, b.dueMillis)
-                  : Long.compare(a.sequence, b.sequence));
+      new PriorityQueue<>((a, b) ->
+          a.dueMillis != b.dueMillis
+              ? Long.compare(a.dueMillis, b.dueMillis)
+              : Long.compare(a.sequence, b.sequence));
   private final Deque<Supplier<String>> trace = new ArrayDeque<>();
   private long nextSequence;
   private long time = 1_000_000;

@@ -48,10 +48,9 @@ interface ModelEnvironment {
         home.value(),
         nodes.stream()
             .filter(node -> !node.equals(home))
-            .map(
-                node ->
-                    new PeerTable.Peer(
-                        node, node.value(), /* isReachable= */ true, PeerTable.Support.YES))
+            .map(node ->
+                new PeerTable.Peer(
+                    node, node.value(), /* isReachable= */ true, PeerTable.Support.YES))
             .toList());
   }
 }

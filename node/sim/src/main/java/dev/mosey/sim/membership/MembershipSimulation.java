@@ -103,14 +103,12 @@ public final class MembershipSimulation {
     Map<NodeName, Integer> groups = new TreeMap<>();
     nodes.keySet().forEach(name -> groups.put(name, random.nextInt(groupCount)));
     cutLinks.clear();
-    groups.forEach(
-        (first, group) ->
-            groups.forEach(
-                (second, otherGroup) -> {
-                  if (!group.equals(otherGroup)) {
-                    cutLinks.add(Set.of(first, second));
-                  }
-                }));
+    groups.forEach((first, group) ->
+        groups.forEach((second, otherGroup) -> {
+          if (!group.equals(otherGroup)) {
+            cutLinks.add(Set.of(first, second));
+          }
+        }));
   }
 
   private @Nullable String findViolation() {
@@ -140,11 +138,10 @@ public final class MembershipSimulation {
   /** Returns the running nodes that this one reaches directly. */
   List<SimulatedNode> neighbors(SimulatedNode node) {
     return nodes.values().stream()
-        .filter(
-            peer ->
-                !peer.name().equals(node.name())
-                    && peer.isOn()
-                    && !cutLinks.contains(Set.of(node.name(), peer.name())))
+        .filter(peer ->
+            !peer.name().equals(node.name())
+                && peer.isOn()
+                && !cutLinks.contains(Set.of(node.name(), peer.name())))
         .toList();
   }
 

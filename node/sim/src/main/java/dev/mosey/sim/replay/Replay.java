@@ -104,16 +104,13 @@ public final class Replay {
   /** Returns the fewest machines that hold equal shares of the job, or 1 if none do. */
   private int nodeCount(LoggedJob job) {
     return IntStream.rangeClosed(1, Math.min(job.cores(), NodeRequest.NODES_MAX))
-        .filter(
-            count ->
-                machines.machines().stream()
-                        .filter(
-                            machine ->
-                                machine.canHold(
-                                    Math.ceilDiv(job.cores(), count), job.memoryMb() / count))
-                        .limit(count)
-                        .count()
-                    == count)
+        .filter(count ->
+            machines.machines().stream()
+                    .filter(machine ->
+                        machine.canHold(Math.ceilDiv(job.cores(), count), job.memoryMb() / count))
+                    .limit(count)
+                    .count()
+                == count)
         .findFirst()
         .orElse(1);
   }

@@ -153,10 +153,9 @@ final class SacctParser {
     return row.first("ElapsedRaw")
         .map(Field::number)
         .or(() -> row.first("Elapsed").map(Field::durationSeconds))
-        .or(
-            () ->
-                row.first("Start")
-                    .flatMap(start -> row.first("End").map(end -> secondsBetween(start, end))));
+        .or(() ->
+            row.first("Start")
+                .flatMap(start -> row.first("End").map(end -> secondsBetween(start, end))));
   }
 
   private static double secondsBetween(Field start, Field end) {

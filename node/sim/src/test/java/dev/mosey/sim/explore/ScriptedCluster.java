@@ -89,11 +89,10 @@ final class ScriptedCluster implements ModelEnvironment {
   /** Returns the attempts that are executing, such as {@code a/1}. */
   List<String> executing() {
     return hosts.values().stream()
-        .flatMap(
-            host ->
-                host.workloads.stream()
-                    .filter(ModelWorkload::isExecuting)
-                    .map(workload -> host.name + "/" + workload.incarnation()))
+        .flatMap(host ->
+            host.workloads.stream()
+                .filter(ModelWorkload::isExecuting)
+                .map(workload -> host.name + "/" + workload.incarnation()))
         .toList();
   }
 
@@ -157,13 +156,12 @@ final class ScriptedCluster implements ModelEnvironment {
     return PeerTable.of(
         machineOf(name),
         hosts.keySet().stream()
-            .map(
-                node ->
-                    new PeerTable.Peer(
-                        node,
-                        machineOf(node),
-                        areConnected(name, node),
-                        node.value().equals("old") ? PeerTable.Support.NO : PeerTable.Support.YES))
+            .map(node ->
+                new PeerTable.Peer(
+                    node,
+                    machineOf(node),
+                    areConnected(name, node),
+                    node.value().equals("old") ? PeerTable.Support.NO : PeerTable.Support.YES))
             .toList());
   }
 

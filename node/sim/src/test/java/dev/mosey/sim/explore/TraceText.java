@@ -91,13 +91,12 @@ final class TraceText {
 
   private static String formatOrders(List<Order> orders) {
     return orders.stream()
-        .map(
-            order ->
-                order.getClass().getSimpleName().toLowerCase(java.util.Locale.ROOT)
-                    + " "
-                    + order.id()
-                    + "/"
-                    + order.incarnation())
+        .map(order ->
+            order.getClass().getSimpleName().toLowerCase(java.util.Locale.ROOT)
+                + " "
+                + order.id()
+                + "/"
+                + order.incarnation())
         .collect(Collectors.joining(", ", "[", "]"));
   }
 }

@@ -7,6 +7,7 @@ import dev.mosey.protocol.option.Failure;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -142,7 +143,7 @@ class TracesTest {
   @ParameterizedTest
   @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
   void readsWindowsText(String charset) throws IOException {
-    assertThat(read(("\uFEFF" + SWF_JOB.replace("\n", "\r\n")).getBytes(charset)))
+    assertThat(read(("\uFEFF" + SWF_JOB.replace("\n", "\r\n")).getBytes(Charset.forName(charset))))
         .isEqualTo(read(SWF_JOB));
   }
 

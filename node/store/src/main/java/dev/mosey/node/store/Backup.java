@@ -77,12 +77,11 @@ public final class Backup {
   private static void copyStores(NodeStore store, Path target) throws IOException {
     store
         .outputFiles()
-        .withoutDeletion(
-            () -> {
-              store.localBooks().checkpoint(target.resolve("books"));
-              store.blobFiles().copyTo(target.resolve("blobs"));
-              store.outputFiles().copyTo(target.resolve("output"));
-            });
+        .withoutDeletion(() -> {
+          store.localBooks().checkpoint(target.resolve("books"));
+          store.blobFiles().copyTo(target.resolve("blobs"));
+          store.outputFiles().copyTo(target.resolve("output"));
+        });
   }
 
   /** Lists the name, size and CRC32C of every file, one per line. */
@@ -159,11 +158,10 @@ public final class Backup {
     String manifest =
         new AtomicFile(backup.resolve(MANIFEST_FILE))
             .readText()
-            .orElseThrow(
-                () ->
-                    StoreException.refused(
-                        "no backup in " + backup + ": the file " + MANIFEST_FILE + " is missing",
-                        "specify the directory that the backup was written to"));
+            .orElseThrow(() ->
+                StoreException.refused(
+                    "no backup in " + backup + ": the file " + MANIFEST_FILE + " is missing",
+                    "specify the directory that the backup was written to"));
     for (String line : manifest.lines().toList()) {
       String[] parts = line.split("\t", -1);
       Path file = backup.resolve(parts[0]);

@@ -149,23 +149,22 @@ public final class SharedStore implements AutoCloseable {
    */
   public List<NodeName> orphanedHomes(Duration gracePeriod) {
     try {
-      return database.execute(
-          connection -> {
-            try (PreparedStatement statement =
-                connection.prepareStatement(
-                    "select name from mosey_home where name <> ? and fence > 0 and right_until"
-                        + " < clock_timestamp() - make_interval(secs => ?) order by name")) {
-              statement.setString(1, node.value());
-              statement.setDouble(2, gracePeriod.toMillis() / 1000.0);
-              List<NodeName> names = new ArrayList<>();
-              try (ResultSet row = statement.executeQuery()) {
-                while (row.next()) {
-                  names.add(NodeName.of(row.getString(1)));
-                }
-              }
-              return names;
+      return database.execute(connection -> {
+        try (PreparedStatement statement =
+            connection.prepareStatement(
+                "select name from mosey_home where name <> ? and fence > 0 and right_until"
+                    + " < clock_timestamp() - make_interval(secs => ?) order by name")) {
+          statement.setString(1, node.value());
+          statement.setDouble(2, gracePeriod.toMillis() / 1000.0);
+          List<NodeName> names = new ArrayList<>();
+          try (ResultSet row = statement.executeQuery()) {
+            while (row.next()) {
+              names.add(NodeName.of(row.getString(1)));
             }
-          });
+          }
+          return names;
+        }
+      });
     } catch (SQLException e) {
       throw database.toStoreException(e);
     }

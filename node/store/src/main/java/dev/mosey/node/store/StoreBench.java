@@ -125,17 +125,16 @@ public final class StoreBench {
       long startNanos = System.nanoTime();
       byte[] key = RowKeys.numbered(prefix, number);
       Commit commit = new Commit().put(Family.EVENTS, key, new byte[EVENT_BYTES]);
-      CompletableFuture<Void> unused =
+      CompletableFuture<Void> _ =
           store
               .books()
               .commit(commit)
-              .whenComplete(
-                  (result, failure) -> {
-                    if (failure == null) {
-                      samples.add(System.nanoTime() - startNanos);
-                    }
-                    permits.release();
-                  });
+              .whenComplete((result, failure) -> {
+                if (failure == null) {
+                  samples.add(System.nanoTime() - startNanos);
+                }
+                permits.release();
+              });
     }
     permits.acquireUninterruptibly(inFlight);
     rows.add(samples.toRow("events of 200 bytes, " + inFlight + " in flight"));

@@ -210,16 +210,15 @@ class BackupTest {
     try (NodeStore store = open(dataDirectory(), "output.segment = 10000")) {
       Thread writer =
           Thread.ofPlatform()
-              .start(
-                  () -> {
-                    for (long i = 1; !shouldStop.get(); i++) {
-                      byte[] bytes = ByteBuffer.allocate(100).putLong(i).array();
-                      store.blobs().put(bytes);
-                      store.output().append(processId(1), 1, 1, (i - 1) * 100, bytes);
-                      store.output().sync();
-                      store.books().commit(new Commit().put(Family.META, KEY, bytes)).join();
-                    }
-                  });
+              .start(() -> {
+                for (long i = 1; !shouldStop.get(); i++) {
+                  byte[] bytes = ByteBuffer.allocate(100).putLong(i).array();
+                  store.blobs().put(bytes);
+                  store.output().append(processId(1), 1, 1, (i - 1) * 100, bytes);
+                  store.output().sync();
+                  store.books().commit(new Commit().put(Family.META, KEY, bytes)).join();
+                }
+              });
       while (store.blobs().list().size() < 20) {
         LockSupport.parkNanos(1_000_000);
       }

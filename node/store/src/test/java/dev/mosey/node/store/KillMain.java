@@ -82,15 +82,14 @@ final class KillMain {
 
   private static void startThread(ThrowingRunnable task) {
     Thread.ofPlatform()
-        .start(
-            () -> {
-              try {
-                task.run();
-              } catch (Exception e) {
-                printLine("wrong " + e);
-                Runtime.getRuntime().halt(1);
-              }
-            });
+        .start(() -> {
+          try {
+            task.run();
+          } catch (Exception e) {
+            printLine("wrong " + e);
+            Runtime.getRuntime().halt(1);
+          }
+        });
   }
 
   /** Prints a line with one unbuffered write, so that the parent can read it even after a kill. */

@@ -64,11 +64,10 @@ class KillTest {
       recoveredByKind.put(fields[1], Long.valueOf(fields[2]));
     }
     assertThat(line).as("after kill %d", round).isEqualTo("ready");
-    ackedByKind.forEach(
-        (kind, number) ->
-            assertThat(recoveredByKind.get(kind))
-                .as("%s after kill %d", kind, round)
-                .isGreaterThanOrEqualTo(number));
+    ackedByKind.forEach((kind, number) ->
+        assertThat(recoveredByKind.get(kind))
+            .as("%s after kill %d", kind, round)
+            .isGreaterThanOrEqualTo(number));
     // Only in-flight writes may exist beyond the last acknowledgement: one event per writer.
     for (int writer = 0; round > 0 && writer < KillMain.WRITERS; writer++) {
       String kind = "event" + writer;

@@ -92,50 +92,49 @@ public final class JobUpdate {
     JsonValue.Members body = new JsonValue.Members();
     JsonValue.Members slurm = new JsonValue.Members();
     JsonValue.Members resources = new JsonValue.Members();
-    settings.forEach(
-        (key, value) -> {
-          switch (key) {
-            case "JobName", "Name" -> body.put("name", value);
-            case "Comment", "Account", "QOS" -> slurm.put(key.toLowerCase(Locale.ROOT), value);
-            case "Nice" ->
-                body.put("priority", AllocationRequest.priority(integer(key, Integer.MIN_VALUE)));
-            case "ArrayTaskThrottle" -> body.put("max_running", integer(key, 0));
-            case "TimeLimit" -> body.put("time_limit_seconds", timeLimit(job, value));
-            case "StartTime", "EligibleTime" ->
-                body.put("begin", translate("--begin=" + value).text("begin", "+0"));
-            case "Dependency" -> replaceDependencies(value, body);
-            case "ReqNodeList", "NodeList" ->
-                body.put("on", translate("--nodelist=" + value).texts("on"));
-            case "ExcNodeList" -> body.put("not", translate("--exclude=" + value).texts("not"));
-            case "Partition", "Features" -> {
-              slurm.put(key.equals("Features") ? "constraint" : "partition", value);
-              replaceLabels(job, body);
-            }
-            case "NumCPUs", "MinCPUsNode" -> resources.put(Resources.CORES, cores(job));
-            case "NumTasks", "CPUsPerTask" -> {
-              slurm.put(key.equals("NumTasks") ? "ntasks" : "cpus_per_task", integer(key, 1));
-              resources.put(Resources.CORES, cores(job));
-            }
-            case "MinMemoryNode" ->
-                resources.put(Resources.MEMORY_MB, SlurmValues.megabytes(key, value));
-            case "MinMemoryCPU" -> {
-              long megabytes = SlurmValues.megabytes(key, value);
-              slurm.put("mem_per_cpu_mb", megabytes);
-              resources.put(Resources.MEMORY_MB, (double) cores(job) * megabytes);
-            }
-            case "Gres" -> {
-              JsonValue request = translate("--gres=" + (value.isEmpty() ? "none" : value));
-              job.genericResources().keySet().forEach(name -> resources.put(name, 0));
-              request.get("resources").members().forEach(resources::put);
-              body.put("gpu_type", request.text("gpu_type", ""));
-            }
-            case "OverSubscribe" -> body.put("exclusive", !isEnabled(key));
-            case "Requeue" -> body.put("node_loss", isEnabled(key) ? "restart" : "fail");
-            default -> {
-              // NumNodes has been checked, and Priority=0 is a separate request.
-            }
-          }
-        });
+    settings.forEach((key, value) -> {
+      switch (key) {
+        case "JobName", "Name" -> body.put("name", value);
+        case "Comment", "Account", "QOS" -> slurm.put(key.toLowerCase(Locale.ROOT), value);
+        case "Nice" ->
+            body.put("priority", AllocationRequest.priority(integer(key, Integer.MIN_VALUE)));
+        case "ArrayTaskThrottle" -> body.put("max_running", integer(key, 0));
+        case "TimeLimit" -> body.put("time_limit_seconds", timeLimit(job, value));
+        case "StartTime", "EligibleTime" ->
+            body.put("begin", translate("--begin=" + value).text("begin", "+0"));
+        case "Dependency" -> replaceDependencies(value, body);
+        case "ReqNodeList", "NodeList" ->
+            body.put("on", translate("--nodelist=" + value).texts("on"));
+        case "ExcNodeList" -> body.put("not", translate("--exclude=" + value).texts("not"));
+        case "Partition", "Features" -> {
+          slurm.put(key.equals("Features") ? "constraint" : "partition", value);
+          replaceLabels(job, body);
+        }
+        case "NumCPUs", "MinCPUsNode" -> resources.put(Resources.CORES, cores(job));
+        case "NumTasks", "CPUsPerTask" -> {
+          slurm.put(key.equals("NumTasks") ? "ntasks" : "cpus_per_task", integer(key, 1));
+          resources.put(Resources.CORES, cores(job));
+        }
+        case "MinMemoryNode" ->
+            resources.put(Resources.MEMORY_MB, SlurmValues.megabytes(key, value));
+        case "MinMemoryCPU" -> {
+          long megabytes = SlurmValues.megabytes(key, value);
+          slurm.put("mem_per_cpu_mb", megabytes);
+          resources.put(Resources.MEMORY_MB, (double) cores(job) * megabytes);
+        }
+        case "Gres" -> {
+          JsonValue request = translate("--gres=" + (value.isEmpty() ? "none" : value));
+          job.genericResources().keySet().forEach(name -> resources.put(name, 0));
+          request.get("resources").members().forEach(resources::put);
+          body.put("gpu_type", request.text("gpu_type", ""));
+        }
+        case "OverSubscribe" -> body.put("exclusive", !isEnabled(key));
+        case "Requeue" -> body.put("node_loss", isEnabled(key) ? "restart" : "fail");
+        default -> {
+          // NumNodes has been checked, and Priority=0 is a separate request.
+        }
+      }
+    });
     if (!job.json().has(JobKey.SLURM)) {
       // The labels and resources carry these changes for a job that did not come from sbatch.
       slurm

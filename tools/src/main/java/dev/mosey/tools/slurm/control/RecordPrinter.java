@@ -214,11 +214,10 @@ public final class RecordPrinter {
       throw Failure.refused(
           "Partition " + name + " not found", "run 'sinfo' to list the partitions");
     }
-    partitions.forEach(
-        (partition, nodes) -> {
-          NodeFields.Row row = new NodeFields.Row(partition, SlurmNode.sorted(nodes));
-          print(fill(PARTITION, field -> groupField(row, field)));
-        });
+    partitions.forEach((partition, nodes) -> {
+      NodeFields.Row row = new NodeFields.Row(partition, SlurmNode.sorted(nodes));
+      print(fill(PARTITION, field -> groupField(row, field)));
+    });
   }
 
   private String groupField(NodeFields.Row row, String field) {
@@ -251,11 +250,10 @@ public final class RecordPrinter {
   private String fill(String template, UnaryOperator<String> values) {
     return template
         .lines()
-        .map(
-            line ->
-                PLACEHOLDER
-                    .matcher(line)
-                    .replaceAll(field -> Matcher.quoteReplacement(values.apply(field.group(1)))))
+        .map(line ->
+            PLACEHOLDER
+                .matcher(line)
+                .replaceAll(field -> Matcher.quoteReplacement(values.apply(field.group(1)))))
         .filter(line -> !line.isEmpty())
         .collect(Collectors.joining(separator()));
   }

@@ -200,16 +200,15 @@ public final class QueueFields {
   private static String genericResources(SlurmJob job) {
     List<String> entries = new ArrayList<>();
     job.genericResources()
-        .forEach(
-            (name, count) -> {
-              boolean hasType = name.equals(Resources.GPU) && job.json().has(JobKey.GPU_TYPE);
-              entries.add(
-                  "gres:"
-                      + name
-                      + (hasType ? ":" + job.json().text(JobKey.GPU_TYPE) : "")
-                      + ":"
-                      + Math.ceilDiv(count, job.nodeCount()));
-            });
+        .forEach((name, count) -> {
+          boolean hasType = name.equals(Resources.GPU) && job.json().has(JobKey.GPU_TYPE);
+          entries.add(
+              "gres:"
+                  + name
+                  + (hasType ? ":" + job.json().text(JobKey.GPU_TYPE) : "")
+                  + ":"
+                  + Math.ceilDiv(count, job.nodeCount()));
+        });
     return entries.isEmpty() ? "N/A" : String.join(",", entries);
   }
 

@@ -34,7 +34,7 @@ public final class RowOrder {
     Map<List<String>, List<T>> rowsByKey = new TreeMap<>(this::compare);
     for (T row : rows) {
       List<String> key = fields.stream().map(field -> naturalKey(keys.apply(row, field))).toList();
-      rowsByKey.computeIfAbsent(key, unused -> new ArrayList<>()).add(row);
+      rowsByKey.computeIfAbsent(key, _ -> new ArrayList<>()).add(row);
     }
     return rowsByKey.values().stream().flatMap(List::stream).toList();
   }
@@ -42,7 +42,7 @@ public final class RowOrder {
   private int compare(List<String> left, List<String> right) {
     int order = 0;
     for (int i = 0; i < fields.size() && order == 0; i++) {
-      order = left.get(i).compareTo(right.get(i)) * directions.get(i);
+      order = Integer.signum(left.get(i).compareTo(right.get(i))) * directions.get(i);
     }
     return order;
   }

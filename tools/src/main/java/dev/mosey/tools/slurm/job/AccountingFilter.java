@@ -55,17 +55,14 @@ public final class AccountingFilter {
           job -> values.list("reason").stream().anyMatch(job.reason()::equalsIgnoreCase));
     }
     if (values.has("constraints")) {
-      conditions.add(
-          job ->
-              List.of(job.features().split("[&|,()\\[\\]]"))
-                  .containsAll(values.list("constraints")));
+      conditions.add(job ->
+          List.of(job.features().split("[&|,()\\[\\]]")).containsAll(values.list("constraints")));
     }
     if (values.has("group")) {
       UserDirectory users = new UserDirectory();
-      conditions.add(
-          job ->
-              values.list("group").contains(users.find(job.user()).group())
-                  || values.list("group").contains(users.find(job.user()).gid()));
+      conditions.add(job ->
+          values.list("group").contains(users.find(job.user()).group())
+              || values.list("group").contains(users.find(job.user()).gid()));
     }
   }
 

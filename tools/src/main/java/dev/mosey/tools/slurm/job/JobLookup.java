@@ -78,12 +78,11 @@ public final class JobLookup {
     Instant oldest = since == null && returning != null ? returning.since().orElse(null) : null;
     if (oldest != null) {
       fetchList(criteria, oldest)
-          .forEach(
-              (id, match) -> {
-                if (match.job().state() == JobState.CG) {
-                  matches.put(id, match);
-                }
-              });
+          .forEach((id, match) -> {
+            if (match.job().state() == JobState.CG) {
+              matches.put(id, match);
+            }
+          });
     }
     return List.copyOf(matches.values());
   }
@@ -191,32 +190,29 @@ public final class JobLookup {
     JsonValue array = match.job().json();
     List<SlurmJob> lastRows = new ArrayList<>();
     TaskIndices toFetch = new TaskIndices();
-    tasksByState.forEach(
-        (state, tasks) -> {
-          SlurmJob group = new SlurmJob(array, tasks.toString(), /* isGroup= */ true, state);
-          // Only a failed task itself shows whether it exceeded a limit.
-          boolean isFailed = state.equals("failed") && group.state() != JobState.CG;
-          if (Collections.disjoint(
-              states,
-              isFailed ? Set.of(JobState.F, JobState.TO, JobState.OOM) : Set.of(group.state()))) {
-            return;
-          }
-          if (group.state() == JobState.PD) {
-            lastRows.add(group(match, tasks, state));
-          } else if (group.state() == JobState.CA) {
-            lastRows.addAll(0, cancelledRows(match, tasks));
-          } else if (isFailed || detail == Detail.FULL) {
-            toFetch.addAll(tasks);
-          } else {
-            group.forEachTask(rows);
-          }
-        });
+    tasksByState.forEach((state, tasks) -> {
+      SlurmJob group = new SlurmJob(array, tasks.toString(), /* isGroup= */ true, state);
+      // Only a failed task itself shows whether it exceeded a limit.
+      boolean isFailed = state.equals("failed") && group.state() != JobState.CG;
+      if (Collections.disjoint(
+          states,
+          isFailed ? Set.of(JobState.F, JobState.TO, JobState.OOM) : Set.of(group.state()))) {
+        return;
+      }
+      if (group.state() == JobState.PD) {
+        lastRows.add(group(match, tasks, state));
+      } else if (group.state() == JobState.CA) {
+        lastRows.addAll(0, cancelledRows(match, tasks));
+      } else if (isFailed || detail == Detail.FULL) {
+        toFetch.addAll(tasks);
+      } else {
+        group.forEachTask(rows);
+      }
+    });
     while (!toFetch.isEmpty()) {
       fetchNextTasks(match, toFetch).stream()
-          .map(
-              task ->
-                  task.withFields(
-                      Map.of(SlurmJob.RETURNING, isReturning(task, array, tasksByState))))
+          .map(task ->
+              task.withFields(Map.of(SlurmJob.RETURNING, isReturning(task, array, tasksByState))))
           .forEach(rows);
     }
     lastRows.forEach(rows);
@@ -378,13 +374,12 @@ public final class JobLookup {
 
   /** Notes the unreachable homes that last reported no relevant unfinished jobs. */
   public void noteIdleHomes() {
-    idleHomes.forEach(
-        home ->
-            context.printNote(
-                "node "
-                    + home
-                    + " is unreachable; jobs submitted there are left out, but none was active at"
-                    + " its last report"));
+    idleHomes.forEach(home ->
+        context.printNote(
+            "node "
+                + home
+                + " is unreachable; jobs submitted there are left out, but none was active at"
+                + " its last report"));
   }
 
   /**

@@ -45,11 +45,9 @@ public record SlurmJob(JsonValue json, String tasks, boolean isGroup, String mos
   public void forEachTask(Consumer<SlurmJob> consumer) {
     if (isGroup) {
       TaskIndices.parse(tasks).stream()
-          .forEach(
-              index ->
-                  consumer.accept(
-                      new SlurmJob(
-                          json, Integer.toString(index), /* isGroup= */ false, moseyState)));
+          .forEach(index ->
+              consumer.accept(
+                  new SlurmJob(json, Integer.toString(index), /* isGroup= */ false, moseyState)));
     } else {
       consumer.accept(this);
     }

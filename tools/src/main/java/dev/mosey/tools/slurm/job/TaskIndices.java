@@ -58,15 +58,14 @@ public final class TaskIndices {
 
   TaskIndices intersect(TaskIndices other) {
     TaskIndices common = new TaskIndices();
-    runs.forEach(
-        (first, last) -> {
-          int from = Objects.requireNonNullElse(other.runs.floorKey(first), first);
-          for (Map.Entry<Integer, Integer> run : other.runs.subMap(from, last + 1).entrySet()) {
-            if (run.getValue() >= first) {
-              common.add(Math.max(first, run.getKey()), Math.min(last, run.getValue()));
-            }
-          }
-        });
+    runs.forEach((first, last) -> {
+      int from = Objects.requireNonNullElse(other.runs.floorKey(first), first);
+      for (Map.Entry<Integer, Integer> run : other.runs.subMap(from, last + 1).entrySet()) {
+        if (run.getValue() >= first) {
+          common.add(Math.max(first, run.getKey()), Math.min(last, run.getValue()));
+        }
+      }
+    });
     return common;
   }
 

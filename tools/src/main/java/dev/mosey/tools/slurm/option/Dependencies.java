@@ -62,13 +62,12 @@ public final class Dependencies {
     if (idsByField.getOrDefault(AFTER_EACH, List.of()).size() > 1) {
       throw unsupported(text, "aftercorr takes one job", "use afterok for the other arrays");
     }
-    idsByField.forEach(
-        (field, ids) ->
-            fields.put(
-                field,
-                field.equals(AFTER_EACH)
-                    ? JobIds.resolveOne(context, ids.getFirst())
-                    : JobIds.resolveExplicit(context, ids)));
+    idsByField.forEach((field, ids) ->
+        fields.put(
+            field,
+            field.equals(AFTER_EACH)
+                ? JobIds.resolveOne(context, ids.getFirst())
+                : JobIds.resolveExplicit(context, ids)));
     return fields;
   }
 

@@ -29,13 +29,12 @@ final class NumericIds implements UnaryOperator<String> {
   public String apply(String message) {
     return JOB_ID
         .matcher(message)
-        .replaceAll(
-            id -> {
-              String number = numbersById.computeIfAbsent(id.group(1), this::findNumber);
-              return number.isEmpty()
-                  ? id.group()
-                  : number + (id.group(2) == null ? "" : "_" + id.group(2));
-            });
+        .replaceAll(id -> {
+          String number = numbersById.computeIfAbsent(id.group(1), this::findNumber);
+          return number.isEmpty()
+              ? id.group()
+              : number + (id.group(2) == null ? "" : "_" + id.group(2));
+        });
   }
 
   Failure translate(Failure failure) {

@@ -61,15 +61,14 @@ final class LocalFiles implements AutoCloseable {
 
   /** Finds the usual mistakes before a job is submitted, whose number may be part of a name. */
   void check() {
-    modesByKey.forEach(
-        (key, mode) -> {
-          Path file = caller.resolveOwnFile(mode.text());
-          Path required = key.equals("input") || file.getParent() == null ? file : file.getParent();
-          if (!required.toString().matches(".*[%\\\\].*") && Files.notExists(required)) {
-            throw Failure.refused(
-                "cannot open " + file + " (No such file or directory)", /* hint= */ null);
-          }
-        });
+    modesByKey.forEach((key, mode) -> {
+      Path file = caller.resolveOwnFile(mode.text());
+      Path required = key.equals("input") || file.getParent() == null ? file : file.getParent();
+      if (!required.toString().matches(".*[%\\\\].*") && Files.notExists(required)) {
+        throw Failure.refused(
+            "cannot open " + file + " (No such file or directory)", /* hint= */ null);
+      }
+    });
   }
 
   /** Opens the files, and returns a caller whose streams lead to them. */
@@ -137,12 +136,11 @@ final class LocalFiles implements AutoCloseable {
     } catch (IOException e) {
       // Nothing is lost, because the file was only read.
     }
-    outputs.forEach(
-        (file, stream) -> {
-          if (stream.checkError()) {
-            throw Failure.refused(
-                "cannot write the tasks' output to " + file, "check the free disk space");
-          }
-        });
+    outputs.forEach((file, stream) -> {
+      if (stream.checkError()) {
+        throw Failure.refused(
+            "cannot write the tasks' output to " + file, "check the free disk space");
+      }
+    });
   }
 }

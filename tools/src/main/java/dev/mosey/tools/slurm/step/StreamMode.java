@@ -53,12 +53,11 @@ record StreamMode(String text) {
     }
     return PLACEHOLDER
         .matcher(text)
-        .replaceAll(
-            match ->
-                match.group(2) == null
-                    ? "%%"
-                    : Matcher.quoteReplacement(
-                        replacement(match.group(2), width(match.group(1)), variables)));
+        .replaceAll(match ->
+            match.group(2) == null
+                ? "%%"
+                : Matcher.quoteReplacement(
+                    replacement(match.group(2), width(match.group(1)), variables)));
   }
 
   /** Returns the file name for a job's first step and task. */

@@ -119,10 +119,8 @@ class SrunPlannerTest {
       assertThat(SlurmManual.undeclaredVariables(table, "INPUT ENVIRONMENT VARIABLES"))
           .filteredOn(name -> !SrunOptions.IGNORED_VARIABLES.contains(name))
           .as("variables that only tune Slurm's own implementation")
-          .allMatch(
-              name ->
-                  name.matches(
-                      ".*(PMI_|_MSG).*|SLURM_(CONF|DEBUG_FLAGS|DIST_PLANESIZE|TEST_EXEC)"));
+          .allMatch(name ->
+              name.matches(".*(PMI_|_MSG).*|SLURM_(CONF|DEBUG_FLAGS|DIST_PLANESIZE|TEST_EXEC)"));
     }
   }
 

@@ -114,13 +114,11 @@ final class Collector {
       Trash trash, CopyRequest.Collect task, List<Change> changes, UnitResults units)
       throws IOException {
     Map<String, List<Change>> byRoot = new TreeMap<>();
-    changes.forEach(
-        change ->
-            byRoot
-                .computeIfAbsent(
-                    Objects.requireNonNull(task.scope().rootOf(change.path())),
-                    _ -> new ArrayList<>())
-                .add(change));
+    changes.forEach(change ->
+        byRoot
+            .computeIfAbsent(
+                Objects.requireNonNull(task.scope().rootOf(change.path())), _ -> new ArrayList<>())
+            .add(change));
     List<Change> fitting = new ArrayList<>();
     Long freeBytes = null;
     for (List<Change> group : byRoot.values()) {

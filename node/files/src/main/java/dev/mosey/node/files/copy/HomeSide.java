@@ -224,11 +224,10 @@ final class HomeSide {
     return nameFirst(
             changes.stream()
                 .filter(change -> change.base().is(Entry.Type.FILE) && change.changesContent()))
-        .map(
-            names ->
-                "warning: unfinished jobs now also see the changes to "
-                    + names
-                    + ", if they use that path");
+        .map(names ->
+            "warning: unfinished jobs now also see the changes to "
+                + names
+                + ", if they use that path");
   }
 
   /** The user cannot have deleted these files, and may expect the job to start without them. */
@@ -241,17 +240,15 @@ final class HomeSide {
                   .filter(change -> !change.incoming().is(Entry.Type.DIRECTORY))
                   .filter(change -> !change.path().contains(Merge.suffixOf(home)))
                   .filter(change -> !change.path().contains("/__pycache__/"))
-                  .filter(
-                      change ->
-                          scope == null
-                              ? view.view().covers(change.path())
-                              : mayUse(view, change.path()) && scope.rootOf(change.path()) != null))
-          .map(
-              names ->
-                  "warning: the job sees results of earlier jobs that you do not have yet ("
-                      + names
-                      + "); to start without them, cancel it, run 'mosq wait last', and delete"
-                      + " them");
+                  .filter(change ->
+                      scope == null
+                          ? view.view().covers(change.path())
+                          : mayUse(view, change.path()) && scope.rootOf(change.path()) != null))
+          .map(names ->
+              "warning: the job sees results of earlier jobs that you do not have yet ("
+                  + names
+                  + "); to start without them, cancel it, run 'mosq wait last', and delete"
+                  + " them");
     }
   }
 

@@ -42,9 +42,8 @@ final class LargestDirectories {
     return totals.entrySet().stream()
         .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
         .limit(NAMES_MAX)
-        .map(
-            total ->
-                FileNames.displayName(total.getKey()) + " (" + format.apply(total.getValue()) + ")")
+        .map(total ->
+            FileNames.displayName(total.getKey()) + " (" + format.apply(total.getValue()) + ")")
         .collect(Collectors.joining(", "));
   }
 }

@@ -82,9 +82,8 @@ public final class ResultScope {
     }
     boolean isVisible =
         exported.stream()
-            .anyMatch(
-                directory ->
-                    path.startsWith(directory + "/") && !path.startsWith(directory + "/."));
+            .anyMatch(directory ->
+                path.startsWith(directory + "/") && !path.startsWith(directory + "/."));
     return isVisible || Tree.isWithinAny(path, fetched) ? "" : null;
   }
 

@@ -130,9 +130,8 @@ final class Uploader {
         sizes.computeIfAbsent(group, _ -> new LongSummaryStatistics()).accept(entry.size());
       }
     }
-    sizes.forEach(
-        (path, size) ->
-            session.report(
-                CopyEvent.Kind.ITEM, FileNames.displayName(path), size.getSum(), size.getCount()));
+    sizes.forEach((path, size) ->
+        session.report(
+            CopyEvent.Kind.ITEM, FileNames.displayName(path), size.getSum(), size.getCount()));
   }
 }

@@ -55,10 +55,8 @@ final class Views {
     for (Map.Entry<String, Coverage> view : byName.entrySet()) {
       if (Files.getLastModifiedTime(directory.resolve(view.getKey())).toInstant().isBefore(oldest)
           || unwanted.stream()
-              .anyMatch(
-                  path ->
-                      !coverage.stateOf(path).isKnown()
-                          && view.getValue().stateOf(path).isKnown())) {
+              .anyMatch(path ->
+                  !coverage.stateOf(path).isKnown() && view.getValue().stateOf(path).isKnown())) {
         expired.add(view.getKey());
       }
     }

@@ -54,7 +54,7 @@ final class ChunkCache {
 
   Chunk add(Inode inode, long index) {
     Chunk chunk = new Chunk(inode, index);
-    byAge.remove(byInode.computeIfAbsent(inode, unused -> new HashMap<>()).put(index, chunk));
+    byAge.remove(byInode.computeIfAbsent(inode, _ -> new HashMap<>()).put(index, chunk));
     byAge.add(chunk);
     if (byAge.size() > CHUNKS_MAX) {
       remove(byAge.getFirst());

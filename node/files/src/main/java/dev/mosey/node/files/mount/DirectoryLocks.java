@@ -43,8 +43,7 @@ final class DirectoryLocks {
         && !request.isAnswered
         && attempt.openDirectories.size() < DIRECTORIES_PER_ATTEMPT_MAX) {
       OpenDirectory directory =
-          attempt.openDirectories.computeIfAbsent(
-              inode, unused -> new OpenDirectory(attempt, inode));
+          attempt.openDirectories.computeIfAbsent(inode, _ -> new OpenDirectory(attempt, inode));
       directory.openers.put(number, request.pid);
       directory.onHandlesChanged();
       byHandle.put(number, directory);

@@ -65,14 +65,13 @@ final class DirectoryRenames {
 
   private void queueLookup(Inode inode, CompletableFuture<String> located) {
     inode.renamesInTransit++;
-    names.submit(
-        () -> {
-          String path =
-              located.thenApplyAsync(found -> nextPath(inode, found), mainThread::post).join();
-          if (!path.isEmpty()) {
-            refresher.lookUp(path).join();
-          }
-        });
+    names.submit(() -> {
+      String path =
+          located.thenApplyAsync(found -> nextPath(inode, found), mainThread::post).join();
+      if (!path.isEmpty()) {
+        refresher.lookUp(path).join();
+      }
+    });
   }
 
   private static String nextPath(Inode inode, String located) {

@@ -84,12 +84,11 @@ final class FuseKernelCache implements KernelCache {
       return;
     }
     inode.mayHavePages &= inode.handles == null;
-    openFiles.submit(
-        () -> {
-          if (openFiles.sendInode(number) == -Errno.ENOENT) {
-            names.submit(invalidation);
-          }
-        });
+    openFiles.submit(() -> {
+      if (openFiles.sendInode(number) == -Errno.ENOENT) {
+        names.submit(invalidation);
+      }
+    });
     if (inode.hasGrown && inode.handles != null) {
       pushSize(inode);
     }
@@ -149,14 +148,13 @@ final class FuseKernelCache implements KernelCache {
     long size = file.attributes.size();
     file.hasGrown = false;
     file.sizesInTransit++;
-    openFiles.submit(
-        () -> {
-          long remainingSize = awaitTruncations(file, size);
-          if (remainingSize > 0) {
-            openFiles.sendSize(file.number, remainingSize);
-            openFiles.sendInode(file.number);
-          }
-        });
+    openFiles.submit(() -> {
+      long remainingSize = awaitTruncations(file, size);
+      if (remainingSize > 0) {
+        openFiles.sendSize(file.number, remainingSize);
+        openFiles.sendInode(file.number);
+      }
+    });
     openFiles.then(() -> file.sizesInTransit--);
   }
 

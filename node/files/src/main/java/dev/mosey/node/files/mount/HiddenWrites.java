@@ -31,15 +31,14 @@ final class HiddenWrites {
 
   void tick(long nowMillis) {
     suspectedSinceMillis.keySet().removeIf(file -> !file.mayHaveMissedWrite);
-    suspectedSinceMillis.forEach(
-        (file, sinceMillis) -> {
-          if (file.handles == null) {
-            file.isCacheCurrent = false;
-            file.mayHaveMissedWrite = false;
-          } else if (file.hasReader()
-              && nowMillis - sinceMillis >= CachePolicy.rereadDelayMillis(file.refillNanos)) {
-            inodes.invalidateContent(file);
-          }
-        });
+    suspectedSinceMillis.forEach((file, sinceMillis) -> {
+      if (file.handles == null) {
+        file.isCacheCurrent = false;
+        file.mayHaveMissedWrite = false;
+      } else if (file.hasReader()
+          && nowMillis - sinceMillis >= CachePolicy.rereadDelayMillis(file.refillNanos)) {
+        inodes.invalidateContent(file);
+      }
+    });
   }
 }

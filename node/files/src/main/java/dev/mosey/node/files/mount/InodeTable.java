@@ -164,17 +164,16 @@ final class InodeTable {
   private void onSearchPermissionChanged(Inode directory) {
     dropNames(directory, inode -> !inode.attributes.isDirectory() && inode.handles == null);
     boolean isSearchable = !directory.isUnsearchableDirectory();
-    directory.listing.entries.forEach(
-        (name, inode) -> {
-          if (inode.attributes.isDirectory() && inode.lookups > 0) {
-            if (isSearchable) {
-              kernel.onNameFound(inode);
-            } else {
-              kernel.invalidateAttributes(inode);
-              kernel.invalidateName(directory, name);
-            }
-          }
-        });
+    directory.listing.entries.forEach((name, inode) -> {
+      if (inode.attributes.isDirectory() && inode.lookups > 0) {
+        if (isSearchable) {
+          kernel.onNameFound(inode);
+        } else {
+          kernel.invalidateAttributes(inode);
+          kernel.invalidateName(directory, name);
+        }
+      }
+    });
   }
 
   /** Invalidates a file's cached content. */
@@ -263,11 +262,10 @@ final class InodeTable {
     String key = directory.number + "/" + name;
     outdatedNames.put(key, newGeneration);
     kernel.invalidateName(directory, name);
-    kernel.afterFilesAndNames(
-        () -> {
-          outdatedNames.remove(key, newGeneration);
-          settledGeneration = Math.max(settledGeneration, newGeneration);
-        });
+    kernel.afterFilesAndNames(() -> {
+      outdatedNames.remove(key, newGeneration);
+      settledGeneration = Math.max(settledGeneration, newGeneration);
+    });
   }
 
   /** Returns whether the kernel may still have an older file under this name. */

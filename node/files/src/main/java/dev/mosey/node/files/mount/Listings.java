@@ -167,11 +167,10 @@ final class Listings {
     }
     boolean isLast = reply.readBoolean();
     // A home of version 0.3.0 sends no types for denied entries.
-    items.replaceAll(
-        item ->
-            item.type() == UNKNOWN_TYPE && reply.hasMore()
-                ? new Listing.Item(item.name(), item.cookie(), item.inode(), reply.readInt())
-                : item);
+    items.replaceAll(item ->
+        item.type() == UNKNOWN_TYPE && reply.hasMore()
+            ? new Listing.Item(item.name(), item.cookie(), item.inode(), reply.readInt())
+            : item);
     if (start == 0) {
       if (isLast) {
         missingNames.forEach(
@@ -258,15 +257,14 @@ final class Listings {
     if (!directory.isWatched()) {
       return;
     }
-    runRefreshStep(
-        onDone ->
-            fetchPage(
-                directory,
-                0,
-                errno -> {
-                  finishRefresh(directory, errno);
-                  onDone.accept(errno);
-                }));
+    runRefreshStep(onDone ->
+        fetchPage(
+            directory,
+            0,
+            errno -> {
+              finishRefresh(directory, errno);
+              onDone.accept(errno);
+            }));
   }
 
   private void finishRefresh(Inode directory, int errno) {
@@ -285,13 +283,12 @@ final class Listings {
   /** Runs a step that barriers must wait for. */
   private void runRefreshStep(Consumer<IntConsumer> step) {
     pendingRefreshes++;
-    step.accept(
-        errno -> {
-          if (--pendingRefreshes == 0) {
-            List<Runnable> pendingBarriers = List.copyOf(barriers);
-            barriers.clear();
-            pendingBarriers.forEach(Runnable::run);
-          }
-        });
+    step.accept(errno -> {
+      if (--pendingRefreshes == 0) {
+        List<Runnable> pendingBarriers = List.copyOf(barriers);
+        barriers.clear();
+        pendingBarriers.forEach(Runnable::run);
+      }
+    });
   }
 }

@@ -117,9 +117,8 @@ final class LockHandover {
   String checkParked(Attempt attempt) {
     return locks.ownersOf(attempt).stream()
         .filter(owner -> attempt.handover == null || !attempt.handover.owners.contains(owner))
-        .map(
-            owner ->
-                "cannot transfer the job's lock on " + FileNames.displayName(owner.inode.path()))
+        .map(owner ->
+            "cannot transfer the job's lock on " + FileNames.displayName(owner.inode.path()))
         .findFirst()
         .orElse("");
   }

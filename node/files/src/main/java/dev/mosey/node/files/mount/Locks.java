@@ -417,7 +417,7 @@ final class Locks {
     owner.handle = handle;
     owner.attempt = attempt;
     handle.hasLocked = true;
-    owners.computeIfAbsent(handle.inode, unused -> new ArrayList<>()).add(owner);
+    owners.computeIfAbsent(handle.inode, _ -> new ArrayList<>()).add(owner);
     return owner;
   }
 

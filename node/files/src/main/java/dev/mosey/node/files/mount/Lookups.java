@@ -372,7 +372,7 @@ final class Lookups {
             return;
           }
           long[] numbers = new long[8];
-          Arrays.setAll(numbers, unused -> reply.readLong());
+          Arrays.setAll(numbers, _ -> reply.readLong());
           usageByDevice.put(key, new Usage(numbers, Mount.now() + STATFS_LIFETIME_MILLIS));
           replyUsage(request, numbers);
         });

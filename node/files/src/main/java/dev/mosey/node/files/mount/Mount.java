@@ -227,7 +227,7 @@ public final class Mount {
       home.omitted().takeReports().forEach(control::send);
       if (poller.isReady(CONTROL_SLOT)) {
         control.flush();
-        control.receive((frame, unused) -> onControlMessage(frame));
+        control.receive((frame, _) -> onControlMessage(frame));
       }
     } else if (poller.isReady(DAEMON_SLOT) || now() - connectedMillis > DAEMON_START_MILLIS) {
       shouldExit = true;

@@ -31,11 +31,10 @@ final class NotificationQueue {
   /** Thread-safe. */
   void submit(Runnable step) {
     pendingCount.incrementAndGet();
-    thread.execute(
-        () -> {
-          step.run();
-          pendingCount.decrementAndGet();
-        });
+    thread.execute(() -> {
+      step.run();
+      pendingCount.decrementAndGet();
+    });
   }
 
   /** Runs the callback on the main thread once all earlier steps are complete. */

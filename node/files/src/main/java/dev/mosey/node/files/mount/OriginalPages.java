@@ -156,7 +156,7 @@ final class OriginalPages {
 
   private Block blockOf(Inode inode, long index) {
     Key key = new Key(inode.number, index / PAGES_PER_BLOCK);
-    Block block = blocks.computeIfAbsent(key, unused -> new Block());
+    Block block = blocks.computeIfAbsent(key, _ -> new Block());
     blocks.putLast(key, block);
     if (blocks.size() > BLOCKS_MAX) {
       blocks.pollFirstEntry();

@@ -311,7 +311,7 @@ final class PathRetries {
   }
 
   private ThreadState stateOf(FuseRequest request) {
-    ThreadState thread = threads.computeIfAbsent(request.pid, unused -> new ThreadState());
+    ThreadState thread = threads.computeIfAbsent(request.pid, _ -> new ThreadState());
     if (request.attempt != null) {
       thread.generation = Math.max(thread.generation, request.attempt.startGeneration);
     }

@@ -67,12 +67,11 @@ final class Prefetcher {
     }
     NavigableSet<String> names = listing.unfetchedNames;
     if (names.isEmpty()) {
-      listing.entries.forEach(
-          (name, sibling) -> {
-            if (isCandidate(sibling, wasEvicted)) {
-              names.add(name);
-            }
-          });
+      listing.entries.forEach((name, sibling) -> {
+        if (isCandidate(sibling, wasEvicted)) {
+          names.add(name);
+        }
+      });
     }
     long limit = heldBytes + BATCH_BYTES_MAX;
     while (heldBytes < limit && !names.isEmpty()) {

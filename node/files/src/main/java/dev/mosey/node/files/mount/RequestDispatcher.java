@@ -223,13 +223,12 @@ final class RequestDispatcher {
         handleRootRequest(request);
       } else if (request.attempt != null && !directoryLocks.areGranted(request)) {
         Runnable restoreArguments = device.saveArguments();
-        directoryLocks.await(
-            () -> {
-              if (!request.isAnswered) {
-                restoreArguments.run();
-                handle(request, in);
-              }
-            });
+        directoryLocks.await(() -> {
+          if (!request.isAnswered) {
+            restoreArguments.run();
+            handle(request, in);
+          }
+        });
       } else if (!missing.holds(request, inode, inodes, () -> handle(request, in))) {
         route(request, inode, in);
       }

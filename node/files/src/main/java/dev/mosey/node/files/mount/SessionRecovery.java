@@ -71,7 +71,7 @@ final class SessionRecovery {
     Map<Inode, List<Write>> writesByFile = new LinkedHashMap<>();
     if (hasLostPageCache()) {
       for (Write write : attempt.uncommitted.writes()) {
-        writesByFile.computeIfAbsent(write.handle().inode, unused -> new ArrayList<>()).add(write);
+        writesByFile.computeIfAbsent(write.handle().inode, _ -> new ArrayList<>()).add(write);
       }
     }
     writesByFile.forEach((inode, writes) -> planRestores(attempt, inode, writes));

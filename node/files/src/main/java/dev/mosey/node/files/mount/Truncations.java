@@ -48,7 +48,7 @@ final class Truncations {
   private void shrink(FuseRequest request, Handle handle, Runnable callback) {
     Inode file = handle.inode;
     Attributes version = file.attributes;
-    Refreshes refreshes = byFile.computeIfAbsent(file, unused -> new Refreshes());
+    Refreshes refreshes = byFile.computeIfAbsent(file, _ -> new Refreshes());
     refreshes.count++;
     refreshes.size = version.size();
     KernelRefresher.Fetch fetch =
@@ -56,17 +56,13 @@ final class Truncations {
     file.truncation = CompletableFuture.allOf(file.truncation, fetch.end());
     fetch
         .hasShrunk()
-        .thenAccept(
-            hasShrunk ->
-                mainThread.post(
-                    () -> {
-                      if (hasShrunk
-                          && file.lastWrite == null
-                          && file.attributes.isSameVersion(version)) {
-                        file.largestSize = version.size();
-                      }
-                      callback.run();
-                    }));
+        .thenAccept(hasShrunk ->
+            mainThread.post(() -> {
+              if (hasShrunk && file.lastWrite == null && file.attributes.isSameVersion(version)) {
+                file.largestSize = version.size();
+              }
+              callback.run();
+            }));
     fetch
         .end()
         .thenRunAsync(

@@ -130,11 +130,10 @@ final class ChangeFeed implements Watches.Listener {
   /** No watch reports that an ancestor of an export has moved. */
   private boolean areExportsInPlace() {
     return firstExportIds.entrySet().stream()
-        .allMatch(
-            export -> {
-              Attributes root = tree.find(Flags.AT_FDCWD, export.getKey());
-              return root != null && root.id().equals(export.getValue());
-            });
+        .allMatch(export -> {
+          Attributes root = tree.find(Flags.AT_FDCWD, export.getKey());
+          return root != null && root.id().equals(export.getValue());
+        });
   }
 
   /**
@@ -168,7 +167,7 @@ final class ChangeFeed implements Watches.Listener {
       return;
     }
     wakeIfFirst();
-    Map<String, EntryChange> names = pendingNames.computeIfAbsent(watch, unused -> new HashMap<>());
+    Map<String, EntryChange> names = pendingNames.computeIfAbsent(watch, _ -> new HashMap<>());
     pendingCount += names.containsKey(name) ? 0 : 1;
     names.merge(name, change, (earlier, later) -> earlier.compareTo(later) > 0 ? earlier : later);
   }
@@ -227,12 +226,11 @@ final class ChangeFeed implements Watches.Listener {
       int slash = path.lastIndexOf('/');
       moves.onMoved(path.substring(slash + 1));
       onNameRemoved();
-      directories.forEach(
-          (watch, directory) -> {
-            if (directory.path().equals(path.substring(0, slash))) {
-              onEntryChanged(watch, path.substring(slash + 1), EntryChange.METADATA);
-            }
-          });
+      directories.forEach((watch, directory) -> {
+        if (directory.path().equals(path.substring(0, slash))) {
+          onEntryChanged(watch, path.substring(slash + 1), EntryChange.METADATA);
+        }
+      });
     }
     long reportedRemovals = removals.get();
     if (hasPending()) {

@@ -126,10 +126,9 @@ final class CopyNeeds {
       String task, Need need, String lacking, boolean isExcluded) {
     return daemon
         .onMiss(task, need, lacking, isExcluded)
-        .thenApply(
-            isSkipped ->
-                isSkipped
-                    ? new Answer(NeedAnswer.SKIPPED, /* isComplete= */ false, lacking)
-                    : Answer.NOT_YET);
+        .thenApply(isSkipped ->
+            isSkipped
+                ? new Answer(NeedAnswer.SKIPPED, /* isComplete= */ false, lacking)
+                : Answer.NOT_YET);
   }
 }

@@ -41,8 +41,7 @@ final class DirtyFiles {
     if (file == null) {
       return;
     }
-    Map<FileId, String> paths =
-        pathsByAttempt.computeIfAbsent(attempt, unused -> new LinkedHashMap<>());
+    Map<FileId, String> paths = pathsByAttempt.computeIfAbsent(attempt, _ -> new LinkedHashMap<>());
     if (file.links() == 0) {
       paths.remove(file.id());
     } else if (paths.size() >= FILES_MAX && supportsSyncfs()) {
@@ -55,9 +54,8 @@ final class DirtyFiles {
   /** Follows a rename of a directory, so that the files inside can still be synced one by one. */
   void onDirectoryMoved(String from, String to) {
     for (Map<FileId, String> paths : pathsByAttempt.values()) {
-      paths.replaceAll(
-          (id, path) ->
-              ExportScope.isWithin(path, from) ? to + path.substring(from.length()) : path);
+      paths.replaceAll((id, path) ->
+          ExportScope.isWithin(path, from) ? to + path.substring(from.length()) : path);
     }
   }
 

@@ -87,11 +87,10 @@ public final class FileServer {
    * one undo log in bytes, and the directory of saved sessions.
    */
   public static void main(String[] arguments) {
-    Thread.setDefaultUncaughtExceptionHandler(
-        (thread, bug) -> {
-          bug.printStackTrace();
-          Runtime.getRuntime().halt(1);
-        });
+    Thread.setDefaultUncaughtExceptionHandler((thread, bug) -> {
+      bug.printStackTrace();
+      Runtime.getRuntime().halt(1);
+    });
     // The daemon of an older version passes no directory.
     Path sessionsDirectory = Path.of(arguments.length > 3 ? arguments[3] : SESSIONS_DIRECTORY);
     FileServer server =
@@ -129,7 +128,7 @@ public final class FileServer {
       }
       if (poller.isReady(CONTROL_SLOT)) {
         control.flush();
-        control.receive((frame, unused) -> onControlMessage(frame));
+        control.receive((frame, _) -> onControlMessage(frame));
       }
     }
   }
@@ -188,12 +187,11 @@ public final class FileServer {
 
   /** Thread-safe. */
   private void sendIfConnected(Frame frame) {
-    poller.post(
-        () -> {
-          if (FrameSocket.isOpen(control)) {
-            control.send(frame);
-          }
-        });
+    poller.post(() -> {
+      if (FrameSocket.isOpen(control)) {
+        control.send(frame);
+      }
+    });
   }
 
   private CompletableFuture<Boolean> reportMiss(
@@ -231,20 +229,18 @@ public final class FileServer {
     Frame reply = Frame.of(Control.RESUMED).put(frame.readString());
     FrameSocket daemon = control;
     rollbacks.incrementAndGet();
-    background.execute(
-        () -> {
-          UndoLog log = undoLogs.of(frame.readString());
-          String mark = frame.readString();
-          boolean wasRecorded = frame.readBoolean();
-          List<String> directories = frame.readStrings();
-          String prefix =
-              FileNames.of(CopyLayout.rootOf(frame.hasMore() ? frame.readString() : ""));
-          ExportRoot root = ExportRoot.unrestricted(prefix);
-          String failureReason =
-              log.resume(mark, wasRecorded, new ExportTree(root, directories, List.of(), Map::of));
-          poller.post(() -> daemon.send(reply.put(failureReason == null ? "" : failureReason)));
-          rollbacks.decrementAndGet();
-        });
+    background.execute(() -> {
+      UndoLog log = undoLogs.of(frame.readString());
+      String mark = frame.readString();
+      boolean wasRecorded = frame.readBoolean();
+      List<String> directories = frame.readStrings();
+      String prefix = FileNames.of(CopyLayout.rootOf(frame.hasMore() ? frame.readString() : ""));
+      ExportRoot root = ExportRoot.unrestricted(prefix);
+      String failureReason =
+          log.resume(mark, wasRecorded, new ExportTree(root, directories, List.of(), Map::of));
+      poller.post(() -> daemon.send(reply.put(failureReason == null ? "" : failureReason)));
+      rollbacks.decrementAndGet();
+    });
   }
 
   private void connect(Frame frame) {

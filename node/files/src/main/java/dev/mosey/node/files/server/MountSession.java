@@ -86,11 +86,10 @@ final class MountSession {
 
   /** Continues on a new connection. Returns false if the session has ended. Thread-safe. */
   boolean adopt(FrameSocket newSocket) {
-    return poller.post(
-        () -> {
-          disconnect();
-          socket = newSocket;
-        });
+    return poller.post(() -> {
+      disconnect();
+      socket = newSocket;
+    });
   }
 
   /** Thread-safe. */
@@ -102,12 +101,11 @@ final class MountSession {
   CompletableFuture<Void> scheduleSave() {
     CompletableFuture<Void> done = new CompletableFuture<>();
     if (!hasAttempts()
-        || !poller.post(
-            () -> {
-              disconnect();
-              save();
-              done.complete(null);
-            })) {
+        || !poller.post(() -> {
+          disconnect();
+          save();
+          done.complete(null);
+        })) {
       done.complete(null);
     }
     return done;

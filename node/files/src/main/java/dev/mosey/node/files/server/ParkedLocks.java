@@ -46,7 +46,7 @@ final class ParkedLocks {
   synchronized void park(AttemptKey attempt, String label, Descriptor holder, ByteBuffer ranges) {
     byte[] copy = new byte[ranges.remaining()];
     ranges.get(copy);
-    Task task = tasks.computeIfAbsent(attempt.task(), unused -> new Task(attempt.incarnation()));
+    Task task = tasks.computeIfAbsent(attempt.task(), _ -> new Task(attempt.incarnation()));
     Lock previousLock = task.locks.put(label, new Lock(duplicate(holder), copy));
     if (previousLock != null) {
       previousLock.descriptor().close();

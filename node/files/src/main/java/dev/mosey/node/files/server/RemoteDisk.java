@@ -35,15 +35,13 @@ final class RemoteDisk {
   CompletableFuture<Void> submit(Consumer<RequestHandler> work) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     pendingCount++;
-    thread.execute(
-        () -> {
-          work.accept(handler);
-          sessionThread.execute(
-              () -> {
-                pendingCount--;
-                done.complete(null);
-              });
-        });
+    thread.execute(() -> {
+      work.accept(handler);
+      sessionThread.execute(() -> {
+        pendingCount--;
+        done.complete(null);
+      });
+    });
     return done;
   }
 
@@ -58,7 +56,7 @@ final class RemoteDisk {
     return isIdle()
         && CompletableFuture.runAsync(handler::sync, thread)
             .orTimeout(5, TimeUnit.SECONDS)
-            .handle((unused, failure) -> failure == null)
+            .handle((_, failure) -> failure == null)
             .join();
   }
 }

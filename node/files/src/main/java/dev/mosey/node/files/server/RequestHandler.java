@@ -147,12 +147,11 @@ final class RequestHandler {
 
   /** Releases the files and locks of attempts that have been superseded. */
   void fence() {
-    attempts.forEach(
-        (number, key) -> {
-          if (!grants.allows(key, client)) {
-            detach(number);
-          }
-        });
+    attempts.forEach((number, key) -> {
+      if (!grants.allows(key, client)) {
+        detach(number);
+      }
+    });
   }
 
   void close() {
@@ -412,12 +411,11 @@ final class RequestHandler {
     ByteBuffer remoteFailures = request.remainingBytes();
     reply.putRest(remoteFailures, 0, remoteFailures.limit());
     List<Runnable> steps = dirtyFiles.prepareCommit(attempt, reply);
-    SYNC_THREADS.execute(
-        () -> {
-          log.sync();
-          steps.forEach(Runnable::run);
-          sessionThread.execute(() -> mount.accept(reply));
-        });
+    SYNC_THREADS.execute(() -> {
+      log.sync();
+      steps.forEach(Runnable::run);
+      sessionThread.execute(() -> mount.accept(reply));
+    });
   }
 
   private void answerInBackground(Frame request, Frame reply) {
@@ -442,11 +440,10 @@ final class RequestHandler {
   }
 
   private void syncInBackground(long call, Descriptor file) {
-    SYNC_THREADS.execute(
-        () -> {
-          int errno = (int) -Libc.FSYNC.tryCall(file.number());
-          file.close();
-          sessionThread.execute(() -> mount.accept(reply(call, errno)));
-        });
+    SYNC_THREADS.execute(() -> {
+      int errno = (int) -Libc.FSYNC.tryCall(file.number());
+      file.close();
+      sessionThread.execute(() -> mount.accept(reply(call, errno)));
+    });
   }
 }

@@ -37,11 +37,10 @@ final class RequestRouter {
     this.sessionThread = sessionThread;
     this.remoteReplies =
         frame ->
-            sessionThread.execute(
-                () -> {
-                  feed.flush();
-                  mount.accept(frame);
-                });
+            sessionThread.execute(() -> {
+              feed.flush();
+              mount.accept(frame);
+            });
   }
 
   void route(Frame request) {
@@ -79,12 +78,11 @@ final class RequestRouter {
       long handle =
           op == Op.CREATE ? Creation.read(fields.readString(), fields).handle() : fields.readLong();
       byHandle.put(handle, disk);
-      disk.submit(
-          handler -> {
-            if (!handler.isOpen(handle)) {
-              byHandle.remove(handle);
-            }
-          });
+      disk.submit(handler -> {
+        if (!handler.isOpen(handle)) {
+          byHandle.remove(handle);
+        }
+      });
     }
   }
 
@@ -97,8 +95,7 @@ final class RequestRouter {
     return mountPoint == null
         ? null
         : byMountPoint.computeIfAbsent(
-            mountPoint,
-            unused -> new RemoteDisk(local.forRemoteDisk(remoteReplies), sessionThread));
+            mountPoint, _ -> new RemoteDisk(local.forRemoteDisk(remoteReplies), sessionThread));
   }
 
   private void execute(RemoteDisk disk, long attempt, Frame request) {
@@ -120,14 +117,13 @@ final class RequestRouter {
     CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
     for (RemoteDisk disk : byMountPoint.values()) {
       if (disk.attempts.contains(attempt)) {
-        done = done.thenCompose(unused -> disk.submit(step));
+        done = done.thenCompose(_ -> disk.submit(step));
       }
     }
-    done.thenRun(
-        () -> {
-          local.handle(request.followedBy(failures));
-          releaseDetached();
-        });
+    done.thenRun(() -> {
+      local.handle(request.followedBy(failures));
+      releaseDetached();
+    });
   }
 
   /** Releases the files and locks of attempts that have been superseded. */

@@ -83,7 +83,7 @@ final class Watches {
       Libc.INOTIFY_RM_WATCH.tryCall(descriptor, watch);
       return NONE;
     }
-    List<Listener> watchListeners = listeners.computeIfAbsent(watch, unused -> new ArrayList<>(1));
+    List<Listener> watchListeners = listeners.computeIfAbsent(watch, _ -> new ArrayList<>(1));
     if (!watchListeners.contains(listener)) {
       watchListeners.add(listener);
     }
@@ -116,13 +116,11 @@ final class Watches {
 
   private void dispatch(int watch, int mask, String name) {
     if ((mask & IN_Q_OVERFLOW) != 0) {
-      listeners.forEach(
-          (watchId, watchListeners) ->
-              watchListeners.forEach(
-                  listener -> {
-                    listener.moves().onEventsLost();
-                    listener.onDirectoryChanged(watchId);
-                  }));
+      listeners.forEach((watchId, watchListeners) ->
+          watchListeners.forEach(listener -> {
+            listener.moves().onEventsLost();
+            listener.onDirectoryChanged(watchId);
+          }));
       return;
     }
     for (Listener listener : listeners.getOrDefault(watch, List.of())) {

@@ -144,7 +144,7 @@ public final class UndoLog {
   }
 
   Set<String> linkedNames(FileId file) {
-    return linkedNames.computeIfAbsent(file, unused -> new LinkedHashSet<>());
+    return linkedNames.computeIfAbsent(file, _ -> new LinkedHashSet<>());
   }
 
   private void forgetFiles() {

@@ -34,7 +34,7 @@ public final class UndoLogs {
 
   /** Returns a task's log, which records nothing before the task's first checkpoint. */
   public UndoLog of(String task) {
-    return byTask.computeIfAbsent(task, unused -> new UndoLog(root.resolve(task), bytesMax));
+    return byTask.computeIfAbsent(task, _ -> new UndoLog(root.resolve(task), bytesMax));
   }
 
   /** Waits briefly for a task's directory, which is created for its first checkpoint. */
@@ -52,7 +52,7 @@ public final class UndoLogs {
     for (String task : List.copyOf(byTask.keySet())) {
       byTask.computeIfPresent(
           task,
-          (unused, log) -> {
+          (_, log) -> {
             if (isPlaced.test(task)) {
               return log;
             }

@@ -423,11 +423,9 @@ class CopyTransferTest {
     changes.add(
         new Change(
             Entry.absent(link), new Entry(link, Entry.Type.LINK, 0, 0, 0, 1, outside.toString())));
-    files.forEach(
-        path ->
-            changes.add(
-                new Change(
-                    Entry.absent(path), new Entry(path, Entry.Type.FILE, 0644, 0, 0, 1, ""))));
+    files.forEach(path ->
+        changes.add(
+            new Change(Entry.absent(path), new Entry(path, Entry.Type.FILE, 0644, 0, 0, 1, ""))));
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     DataOutputStream home = new DataOutputStream(bytes);
     Wire.writeSuccess(home);

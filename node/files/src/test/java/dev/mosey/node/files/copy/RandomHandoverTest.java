@@ -161,12 +161,11 @@ class RandomHandoverTest {
     Map<String, String> after = filesIn(root);
     written.addAll(after.values());
     // A content that has lost one of two names, even by a rename, may have been destroyed.
-    before.forEach(
-        (path, text) -> {
-          if (!text.equals(after.get(path)) && (action != 5 || !after.containsValue(text))) {
-            (isJob ? destroyedByJob : destroyedByUser).add(text);
-          }
-        });
+    before.forEach((path, text) -> {
+      if (!text.equals(after.get(path)) && (action != 5 || !after.containsValue(text))) {
+        (isJob ? destroyedByJob : destroyedByUser).add(text);
+      }
+    });
   }
 
   private static boolean hasRealParents(Path root, String name) {
@@ -194,12 +193,11 @@ class RandomHandoverTest {
   private static Map<String, String> filesIn(Path root) throws IOException {
     Map<String, String> files = new TreeMap<>();
     TestCopy.contentOf(root)
-        .forEach(
-            (path, text) -> {
-              if (!text.endsWith(" ")) {
-                files.put(path, text.substring(text.indexOf(' ') + 1));
-              }
-            });
+        .forEach((path, text) -> {
+          if (!text.endsWith(" ")) {
+            files.put(path, text.substring(text.indexOf(' ') + 1));
+          }
+        });
     return files;
   }
 }

@@ -58,13 +58,12 @@ final class LazyKernelCache implements KernelCache {
 
   @Override
   public void afterFiles(Runnable callback) {
-    mountThread.execute(
-        () -> {
-          while (!staleFiles.isEmpty()) {
-            drop(staleFiles.remove());
-          }
-          callback.run();
-        });
+    mountThread.execute(() -> {
+      while (!staleFiles.isEmpty()) {
+        drop(staleFiles.remove());
+      }
+      callback.run();
+    });
   }
 
   @Override
@@ -73,12 +72,11 @@ final class LazyKernelCache implements KernelCache {
   }
 
   private void dropNames(Runnable callback) {
-    afterFiles(
-        () -> {
-          staleNames.forEach(names::remove);
-          staleNames.clear();
-          callback.run();
-        });
+    afterFiles(() -> {
+      staleNames.forEach(names::remove);
+      staleNames.clear();
+      callback.run();
+    });
   }
 
   // Attributes, sizes and the paths of open directories are not modeled.

@@ -90,10 +90,9 @@ class StableCacheTest {
 
   static Stream<Arguments> changes() {
     return Stream.of("refresh", "step-start", "step-end", "lock", "mkdir")
-        .flatMap(
-            acquire ->
-                Stream.of("write", "replace", "hard link", "mapping")
-                    .map(change -> Arguments.of(acquire, change)));
+        .flatMap(acquire ->
+            Stream.of("write", "replace", "hard link", "mapping")
+                .map(change -> Arguments.of(acquire, change)));
   }
 
   @ParameterizedTest

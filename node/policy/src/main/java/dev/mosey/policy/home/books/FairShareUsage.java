@@ -87,9 +87,8 @@ public final class FairShareUsage {
 
   List<UsagePart> snapshot() {
     List<UsagePart> parts = new ArrayList<>();
-    accounts.forEach(
-        (user, account) ->
-            parts.add(new UsagePart(user, account.coreSeconds, account.updatedAtMillis)));
+    accounts.forEach((user, account) ->
+        parts.add(new UsagePart(user, account.coreSeconds, account.updatedAtMillis)));
     return parts;
   }
 

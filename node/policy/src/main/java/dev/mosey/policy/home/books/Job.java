@@ -239,11 +239,10 @@ public final class Job implements ListSortKey {
     if (newSpec.timeLimitMillis() != spec.timeLimitMillis()) {
       replacedSpecs
           .byPlacedTask()
-          .replaceAll(
-              (_, placed) ->
-                  acceptsTimeLimit(placed, newSpec.timeLimitMillis())
-                      ? placed.toBuilder().timeLimitMillis(newSpec.timeLimitMillis()).build()
-                      : placed);
+          .replaceAll((_, placed) ->
+              acceptsTimeLimit(placed, newSpec.timeLimitMillis())
+                  ? placed.toBuilder().timeLimitMillis(newSpec.timeLimitMillis()).build()
+                  : placed);
     }
     List<TaskRangeSet> previous = List.copyOf(satisfiedByDependency);
     satisfiedByDependency.clear();

@@ -48,7 +48,7 @@ public final class JobsByName {
   private static void setMember(
       Map<Key, NavigableMap<Long, Job>> groups, Key key, Job job, boolean isMember) {
     if (isMember) {
-      groups.computeIfAbsent(key, unused -> new TreeMap<>()).put(job.number(), job);
+      groups.computeIfAbsent(key, _ -> new TreeMap<>()).put(job.number(), job);
       return;
     }
     NavigableMap<Long, Job> group = groups.get(key);

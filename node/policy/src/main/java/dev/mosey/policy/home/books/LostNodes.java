@@ -71,10 +71,9 @@ final class LostNodes {
    */
   boolean hasOtherCause(long job, TaskState.NodeLoss loss, long withinMillis) {
     return losses.stream()
-        .anyMatch(
-            other ->
-                !other.node().equals(loss.node())
-                    && Math.abs(other.atMillis() - loss.atMillis()) <= withinMillis
-                    && !other.jobs().contains(job));
+        .anyMatch(other ->
+            !other.node().equals(loss.node())
+                && Math.abs(other.atMillis() - loss.atMillis()) <= withinMillis
+                && !other.jobs().contains(job));
   }
 }

@@ -185,9 +185,8 @@ public final class QueueOrder {
       ToDoubleFunction<String> userWeights, Predicate<String> userFilter, Predicate<Job> visitor) {
     for (Map<String, TreeSet<QueueEntry>> entriesByUser : byPriority.values()) {
       PriorityQueue<UserCursor> cursors = new PriorityQueue<>();
-      entriesByUser.forEach(
-          (user, entries) ->
-              cursors.add(new UserCursor(user, entries, userWeights.applyAsDouble(user))));
+      entriesByUser.forEach((user, entries) ->
+          cursors.add(new UserCursor(user, entries, userWeights.applyAsDouble(user))));
       while (!cursors.isEmpty()) {
         UserCursor cursor = cursors.remove();
         if (!userFilter.test(cursor.user)) {

@@ -29,15 +29,13 @@ final class ReplacedSpecs {
 
   BooksSnapshot.UpdatesPart snapshot() {
     Map<JobSpec, TaskRangeSet> tasksBySpec = new LinkedHashMap<>();
-    byPlacedTask.forEach(
-        (position, spec) ->
-            tasksBySpec.computeIfAbsent(spec, key -> new TaskRangeSet()).add(position));
+    byPlacedTask.forEach((position, spec) ->
+        tasksBySpec.computeIfAbsent(spec, key -> new TaskRangeSet()).add(position));
     return new BooksSnapshot.UpdatesPart(
         submitted,
         tasksBySpec.entrySet().stream()
-            .map(
-                entry ->
-                    new BooksSnapshot.PlacedSpecPart(entry.getKey(), entry.getValue().ranges()))
+            .map(entry ->
+                new BooksSnapshot.PlacedSpecPart(entry.getKey(), entry.getValue().ranges()))
             .toList());
   }
 

@@ -72,7 +72,7 @@ public final class UserLoads {
         .sorted(
             Comparator.comparingLong(
                     (Map.Entry<String, UserLoad> entry) -> -entry.getValue().running())
-                .thenComparing(entry -> -entry.getValue().waiting())
+                .thenComparingLong(entry -> -entry.getValue().waiting())
                 .thenComparing(Map.Entry::getKey))
         .limit(count)
         .forEach(entry -> result.put(entry.getKey(), entry.getValue()));

@@ -62,11 +62,8 @@ public record QueueHead(
   public Eligibility eligibility() {
     return Eligibility.of(spec)
         .withCheckpoint(requiredMachine)
-        .withRefusals(
-            node ->
-                excludedNodes.contains(node)
-                    ? NodeReasons.failing("refused or failed tasks")
-                    : null);
+        .withRefusals(node ->
+            excludedNodes.contains(node) ? NodeReasons.failing("refused or failed tasks") : null);
   }
 
   /** True if the node is eligible, and the task has not failed there. */

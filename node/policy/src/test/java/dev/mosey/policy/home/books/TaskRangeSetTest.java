@@ -22,9 +22,8 @@ class TaskRangeSetTest {
     Arbitrary<Run> range =
         Arbitraries.integers()
             .between(0, 40)
-            .flatMap(
-                from ->
-                    Arbitraries.integers().between(0, 10).map(span -> new Run(from, from + span)));
+            .flatMap(from ->
+                Arbitraries.integers().between(0, 10).map(span -> new Run(from, from + span)));
     return Combinators.combine(Arbitraries.of(true, false), range)
         .as(Change::new)
         .list()

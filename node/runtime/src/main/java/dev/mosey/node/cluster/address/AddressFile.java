@@ -30,12 +30,11 @@ final class AddressFile {
       return file.readText()
           .map(text -> text.strip().split(" "))
           .filter(words -> words.length >= 3)
-          .map(
-              words -> {
-                Subnet subnet = Subnet.parse(words[1]);
-                return new Entry(
-                    words[0], new LocalAddress(subnet.host(), subnet.prefixLength(), words[2]));
-              });
+          .map(words -> {
+            Subnet subnet = Subnet.parse(words[1]);
+            return new Entry(
+                words[0], new LocalAddress(subnet.host(), subnet.prefixLength(), words[2]));
+          });
     } catch (StoreException | IllegalArgumentException e) {
       LOG.warn("event=address-unreadable reason=\"{}\"", e.getMessage());
       return Optional.empty();

@@ -84,13 +84,12 @@ public final class AddressMonitor implements AutoCloseable {
     this.file = new AddressFile(settings.data());
     this.search = new PeerSearch(peers, resolver);
     file.read()
-        .ifPresent(
-            entry -> {
-              peers.locator().onOwnHost(entry.address().host());
-              if (isAutomatic() || entry.setting().equals(network.host())) {
-                selected = entry.address();
-              }
-            });
+        .ifPresent(entry -> {
+          peers.locator().onOwnHost(entry.address().host());
+          if (isAutomatic() || entry.setting().equals(network.host())) {
+            selected = entry.address();
+          }
+        });
     if (!isAutomatic() && !isStatic()) {
       resolver.prefetch(configuredValue(), FIRST_LOOKUP_TIMEOUT);
     } else if (isAutomatic() && selected == null) {
@@ -107,7 +106,7 @@ public final class AddressMonitor implements AutoCloseable {
     if (isStatic()) {
       return;
     }
-    ScheduledFuture<?> unused =
+    ScheduledFuture<?> _ =
         timer.scheduleWithFixedDelay(
             () -> {
               try {

@@ -50,10 +50,9 @@ final class PeerSearch {
     sample.stream()
         .limit(PEERS_MAX)
         .flatMap(peer -> locationsOf(peer, usable))
-        .forEach(
-            address ->
-                Interfaces.sourceFor(address.host(), usable)
-                    .ifPresent(source -> sources.put(address, source)));
+        .forEach(address ->
+            Interfaces.sourceFor(address.host(), usable)
+                .ifPresent(source -> sources.put(address, source)));
     List<String> remoteHosts =
         sources.keySet().stream()
             .filter(address -> !address.host().equals(sources.get(address)))
@@ -94,17 +93,15 @@ final class PeerSearch {
     CompletableFuture<Object> completion = new CompletableFuture<>();
     AtomicInteger pending = new AtomicInteger(sources.size());
     int routeCount = Set.copyOf(sources.values()).size();
-    sources.forEach(
-        (address, source) ->
-            Thread.startVirtualThread(
-                () -> {
-                  if (peers.hasClusterKey().test(address)) {
-                    proven.add(source);
-                  }
-                  if (pending.decrementAndGet() == 0 || proven.size() == routeCount) {
-                    completion.complete(proven);
-                  }
-                }));
+    sources.forEach((address, source) ->
+        Thread.startVirtualThread(() -> {
+          if (peers.hasClusterKey().test(address)) {
+            proven.add(source);
+          }
+          if (pending.decrementAndGet() == 0 || proven.size() == routeCount) {
+            completion.complete(proven);
+          }
+        }));
     completion.completeOnTimeout(proven, PROOF_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
     return Set.copyOf(proven);
   }

@@ -87,10 +87,8 @@ public final class ExportPlanner {
     for (String path : namedPaths) {
       String realPath = resolveExportPath(path);
       hiddenPaths.stream()
-          .filter(
-              hiddenPath ->
-                  ExportScope.isWithin(realPath, hiddenPath)
-                      || ExportScope.isWithin(path, hiddenPath))
+          .filter(hiddenPath ->
+              ExportScope.isWithin(realPath, hiddenPath) || ExportScope.isWithin(path, hiddenPath))
           .forEach(revealedPaths::add);
       if (Files.isDirectory(UserPath.of(realPath))) {
         directories.add(realPath);

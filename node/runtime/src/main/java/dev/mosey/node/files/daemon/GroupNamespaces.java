@@ -71,12 +71,11 @@ public final class GroupNamespaces implements AutoCloseable {
     // The user can suspend the process.
     CompletableFuture<Boolean> isReady =
         new CompletableFuture<Boolean>().completeOnTimeout(false, START_SECONDS, TimeUnit.SECONDS);
-    isReady.thenAccept(
-        hasSucceeded -> {
-          if (!hasSucceeded) {
-            process.destroyForcibly();
-          }
-        });
+    isReady.thenAccept(hasSucceeded -> {
+      if (!hasSucceeded) {
+        process.destroyForcibly();
+      }
+    });
     try {
       if (process.getInputStream().read() < 0) {
         throw new IOException("cannot create a user namespace");
@@ -103,13 +102,12 @@ public final class GroupNamespaces implements AutoCloseable {
   /** Ends the holders of users without tasks. */
   public synchronized void releaseIdle(Predicate<String> hasTasks) {
     Map.copyOf(holders)
-        .forEach(
-            (account, holder) -> {
-              if (System.nanoTime() - holder.usedNanos() > IDLE_NANOS
-                  && !hasTasks.test(account.name())) {
-                holders.remove(account).process().destroyForcibly();
-              }
-            });
+        .forEach((account, holder) -> {
+          if (System.nanoTime() - holder.usedNanos() > IDLE_NANOS
+              && !hasTasks.test(account.name())) {
+            holders.remove(account).process().destroyForcibly();
+          }
+        });
   }
 
   /** Running tasks keep their namespaces. */

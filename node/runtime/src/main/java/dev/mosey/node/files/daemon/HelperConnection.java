@@ -122,16 +122,15 @@ final class HelperConnection implements AutoCloseable {
     return Thread.ofPlatform()
         .daemon()
         .name(name)
-        .start(
-            () -> {
-              // The helper's side closes first, because closing TLS waits for a blocked write.
-              try (remote;
-                  this) {
-                copy.execute();
-              } catch (IOException closed) {
-                // The mount connects again and continues after the last frame that arrived.
-              }
-            });
+        .start(() -> {
+          // The helper's side closes first, because closing TLS waits for a blocked write.
+          try (remote;
+              this) {
+            copy.execute();
+          } catch (IOException closed) {
+            // The mount connects again and continues after the last frame that arrived.
+          }
+        });
   }
 
   /**

@@ -229,11 +229,10 @@ public final class HomeExports implements Home.PlacementListener {
     CompletableFuture<HelperConnection> server =
         serverOf(ExportKeys.serverName(spec), users.account(spec.user()));
     resumptions.put(id, new PendingRollback(ExportKeys.serverName(spec), response));
-    response.whenComplete(
-        (result, failure) -> {
-          resumptions.remove(id);
-          forgetIfStarting(ExportKeys.serverName(spec), server);
-        });
+    response.whenComplete((result, failure) -> {
+      resumptions.remove(id);
+      forgetIfStarting(ExportKeys.serverName(spec), server);
+    });
     server.thenAccept(connection -> connection.send(resume));
     return response;
   }
@@ -468,17 +467,16 @@ public final class HomeExports implements Home.PlacementListener {
   private synchronized CompletableFuture<HelperConnection> register(
       String serverName, HelperConnection connection) {
     CompletableFuture<HelperConnection> server =
-        servers.computeIfAbsent(serverName, unused -> new CompletableFuture<>());
+        servers.computeIfAbsent(serverName, _ -> new CompletableFuture<>());
     if (server.isDone()) {
       return null;
     }
     Frame grants = Frame.of(Control.GRANTS);
-    placements.forEach(
-        (task, placement) -> {
-          if (ExportKeys.serverName(placement.spec()).equals(serverName)) {
-            writeGrant(grants, task, placement);
-          }
-        });
+    placements.forEach((task, placement) -> {
+      if (ExportKeys.serverName(placement.spec()).equals(serverName)) {
+        writeGrant(grants, task, placement);
+      }
+    });
     connection.send(grants);
     server.complete(connection);
     return server;

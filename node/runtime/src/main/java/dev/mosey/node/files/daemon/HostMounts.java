@@ -115,12 +115,11 @@ public final class HostMounts {
     HostMount mount = new HostMount(id, spec);
     byId.put(id, mount);
     CompletableFuture.delayedExecutor(2 * START_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-        .execute(
-            () -> {
-              if (!mount.ready().isDone()) {
-                mount.fail("the FUSE process that mounts the job's files is not responding");
-              }
-            });
+        .execute(() -> {
+          if (!mount.ready().isDone()) {
+            mount.fail("the FUSE process that mounts the job's files is not responding");
+          }
+        });
     return mount;
   }
 
@@ -136,13 +135,12 @@ public final class HostMounts {
     if (exports.homeAlias() != null) {
       aliases.put(exports.homeAlias(), exports.home());
     }
-    aliases.forEach(
-        (alias, directory) -> {
-          if (directories.contains(directory)) {
-            arguments.add(directories.indexOf(directory) + ":" + alias);
-            coveredPaths.add(alias);
-          }
-        });
+    aliases.forEach((alias, directory) -> {
+      if (directories.contains(directory)) {
+        arguments.add(directories.indexOf(directory) + ":" + alias);
+        coveredPaths.add(alias);
+      }
+    });
     arguments.add("--");
     arguments.addAll(
         HelperPrograms.javaCommand(

@@ -41,21 +41,19 @@ final class PathAliases {
       }
     }
     SortedMap<String, String> aliases = new TreeMap<>();
-    candidates.forEach(
-        (alias, directory) -> {
-          if (ExportRules.isWithinAny(alias, exportedPaths)
-              || ExportRules.isSystemDirectory(alias)) {
-            return;
-          }
-          if (exportedPaths.stream().anyMatch(other -> directory.startsWith(other + "/"))) {
-            throw new IllegalArgumentException(
-                alias
-                    + " is a symbolic link into another exported directory; use the path "
-                    + directory);
-          }
-          aliases.put(alias, directory);
-          exportedPaths.add(alias);
-        });
+    candidates.forEach((alias, directory) -> {
+      if (ExportRules.isWithinAny(alias, exportedPaths) || ExportRules.isSystemDirectory(alias)) {
+        return;
+      }
+      if (exportedPaths.stream().anyMatch(other -> directory.startsWith(other + "/"))) {
+        throw new IllegalArgumentException(
+            alias
+                + " is a symbolic link into another exported directory; use the path "
+                + directory);
+      }
+      aliases.put(alias, directory);
+      exportedPaths.add(alias);
+    });
     return aliases;
   }
 

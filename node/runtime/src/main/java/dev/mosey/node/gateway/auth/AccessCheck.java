@@ -100,12 +100,11 @@ public final class AccessCheck {
               return authorize(requester, resolvedRequest);
             })
         .thenCompose(response -> audit(requester, route, resolved.get(), response))
-        .thenCompose(
-            response ->
-                route == null || principal.isAdministrator()
-                    ? CompletableFuture.completedFuture(response)
-                    : new ResponseRedactor(principal.user(), jobLookup)
-                        .redact(route, resolved.get(), response));
+        .thenCompose(response ->
+            route == null || principal.isAdministrator()
+                ? CompletableFuture.completedFuture(response)
+                : new ResponseRedactor(principal.user(), jobLookup)
+                    .redact(route, resolved.get(), response));
   }
 
   /**
@@ -127,11 +126,10 @@ public final class AccessCheck {
       return CompletableFuture.completedFuture(response);
     }
     return readsForeignJob(requester.principal().user(), route, request, response)
-        .thenCompose(
-            isForeign ->
-                isForeign
-                    ? audit.writeRead(requester, request)
-                    : CompletableFuture.completedFuture(null))
+        .thenCompose(isForeign ->
+            isForeign
+                ? audit.writeRead(requester, request)
+                : CompletableFuture.completedFuture(null))
         .thenApply(ignored -> response);
   }
 
@@ -157,21 +155,17 @@ public final class AccessCheck {
   public CompletableFuture<ApiRequest> authorizeStream(Requester requester, ApiRequest request) {
     return CompletableFuture.completedFuture(request)
         .thenCompose(streamRequest -> authorize(requester, streamRequest))
-        .handle(
-            (authorizedRequest, failure) -> {
-              ApiException apiError =
-                  failure != null && failure.getCause() instanceof ApiException cause
-                      ? cause
-                      : null;
-              ApiResponse response =
-                  apiError == null ? ApiResponse.ok(Map.of()) : ApiResponse.of(apiError);
-              return audit(requester, api.findRoute(request).orElse(null), request, response)
-                  .thenCompose(
-                      ignored ->
-                          failure == null
-                              ? CompletableFuture.completedFuture(authorizedRequest)
-                              : CompletableFuture.<ApiRequest>failedFuture(failure));
-            })
+        .handle((authorizedRequest, failure) -> {
+          ApiException apiError =
+              failure != null && failure.getCause() instanceof ApiException cause ? cause : null;
+          ApiResponse response =
+              apiError == null ? ApiResponse.ok(Map.of()) : ApiResponse.of(apiError);
+          return audit(requester, api.findRoute(request).orElse(null), request, response)
+              .thenCompose(ignored ->
+                  failure == null
+                      ? CompletableFuture.completedFuture(authorizedRequest)
+                      : CompletableFuture.<ApiRequest>failedFuture(failure));
+        })
         .thenCompose(Function.identity());
   }
 
@@ -222,30 +216,28 @@ public final class AccessCheck {
       AccessPolicy.checkPriority(principal, priority).ifPresent(AccessCheck::deny);
     }
     return requireJob(id)
-        .thenCompose(
-            job -> {
-              List<String> owners = AccessPolicy.owners(job.user());
-              boolean isMigrationFromHost =
-                  route.accessRule() == AccessRule.MIGRATION && job.host() != null;
-              boolean isAllowed =
-                  AccessPolicy.checkPermission(principal, permission, id, owners).isEmpty();
+        .thenCompose(job -> {
+          List<String> owners = AccessPolicy.owners(job.user());
+          boolean isMigrationFromHost =
+              route.accessRule() == AccessRule.MIGRATION && job.host() != null;
+          boolean isAllowed =
+              AccessPolicy.checkPermission(principal, permission, id, owners).isEmpty();
 
-              if (isAllowed
-                  || !isMigrationFromHost
-                  || !EVICTION_TARGETS.contains(
-                      request.parseBody(JsonNode.class).path("target").asText())) {
-                return requirePermission(principal, permission, request, id, owners);
-              }
-              return ownerOf(NodeName.of(job.host()))
-                  .thenCompose(
-                      hostOwner ->
-                          requirePermission(
-                              principal,
-                              permission,
-                              request,
-                              id,
-                              AccessPolicy.owners(job.user(), hostOwner)));
-            });
+          if (isAllowed
+              || !isMigrationFromHost
+              || !EVICTION_TARGETS.contains(
+                  request.parseBody(JsonNode.class).path("target").asText())) {
+            return requirePermission(principal, permission, request, id, owners);
+          }
+          return ownerOf(NodeName.of(job.host()))
+              .thenCompose(hostOwner ->
+                  requirePermission(
+                      principal,
+                      permission,
+                      request,
+                      id,
+                      AccessPolicy.owners(job.user(), hostOwner)));
+        });
   }
 
   /**
@@ -256,14 +248,12 @@ public final class AccessCheck {
     TaskSelection selection = TaskSelection.parse(id);
     return jobLookup
         .apply(selection.job().process(ProcessId.SINGLE))
-        .thenApply(
-            job ->
-                job.orElseThrow(
-                    () ->
-                        ApiException.notFound(
-                            "no such job: " + id,
-                            "run 'mosq listall' to see active jobs, or 'mosq history' for finished"
-                                + " ones")));
+        .thenApply(job ->
+            job.orElseThrow(() ->
+                ApiException.notFound(
+                    "no such job: " + id,
+                    "run 'mosq listall' to see active jobs, or 'mosq history' for finished"
+                        + " ones")));
   }
 
   private CompletableFuture<ApiRequest> authorizeNodeAction(
@@ -273,10 +263,8 @@ public final class AccessCheck {
     }
     NodeName node = NodeName.of(captures.getFirst());
     return ownerOf(node)
-        .thenCompose(
-            owner ->
-                requirePermission(
-                    principal, OWNER, request, node.value(), AccessPolicy.owners(owner)));
+        .thenCompose(owner ->
+            requirePermission(principal, OWNER, request, node.value(), AccessPolicy.owners(owner)));
   }
 
   private CompletableFuture<String> ownerOf(NodeName node) {
@@ -319,14 +307,13 @@ public final class AccessCheck {
     return targetTask == null
         ? CompletableFuture.completedFuture(authorizedRequest)
         : requireJob(targetTask.toString())
-            .thenCompose(
-                job ->
-                    requirePermission(
-                        principal,
-                        SELF,
-                        authorizedRequest,
-                        targetTask.toString(),
-                        AccessPolicy.owners(job.user())));
+            .thenCompose(job ->
+                requirePermission(
+                    principal,
+                    SELF,
+                    authorizedRequest,
+                    targetTask.toString(),
+                    AccessPolicy.owners(job.user())));
   }
 
   private static void deny(String reason) {

@@ -125,17 +125,16 @@ public final class AuditLog {
     return new NodeLists<>(
             clusterQueries, ApiRequest.get("/local/audit"), AuditView[].class, LINES_PER_CALL)
         .gather(limit, readNewest(limit))
-        .thenApply(
-            page ->
-                ApiResponse.ok(
-                    new Page<>(
-                        page.items().stream()
-                            .sorted(Comparator.comparing(AuditView::at).reversed())
-                            .limit(limit)
-                            .toList(),
-                        null,
-                        page.incomplete(),
-                        page.notes())));
+        .thenApply(page ->
+            ApiResponse.ok(
+                new Page<>(
+                    page.items().stream()
+                        .sorted(Comparator.comparing(AuditView::at).reversed())
+                        .limit(limit)
+                        .toList(),
+                    null,
+                    page.incomplete(),
+                    page.notes())));
   }
 
   boolean isEnabled() {

@@ -137,24 +137,20 @@ public final class KeyApi {
           "this node is not currently a member of a cluster", "run 'mosctl status' for details");
     }
     return fetchAcceptedKeys(force)
-        .thenCompose(
-            keyIdsByNode -> {
-              Optional<String> pendingKeyId = KeyRing.pendingRotationKey(keyIdsByNode.values());
-              if (pendingKeyId.isPresent() && key.find(pendingKeyId.get()).isEmpty()) {
-                return clusterQueries.forward(
-                    findNodeWithKey(pendingKeyId.get(), keyIdsByNode), request, ROTATION_TIMEOUT);
-              }
-              return pendingKeyId
-                  .flatMap(key::find)
-                  .map(CompletableFuture::completedFuture)
-                  .orElseGet(
-                      () -> CompletableFuture.supplyAsync(this::generateKey, blockingExecutor))
-                  .thenCompose(newKey -> runRotation(newKey, force))
-                  .thenApply(
-                      nodes ->
-                          ApiResponse.ok(
-                              new RotationResult(key.fingerprint(), nodes, unreachableNodes)));
-            });
+        .thenCompose(keyIdsByNode -> {
+          Optional<String> pendingKeyId = KeyRing.pendingRotationKey(keyIdsByNode.values());
+          if (pendingKeyId.isPresent() && key.find(pendingKeyId.get()).isEmpty()) {
+            return clusterQueries.forward(
+                findNodeWithKey(pendingKeyId.get(), keyIdsByNode), request, ROTATION_TIMEOUT);
+          }
+          return pendingKeyId
+              .flatMap(key::find)
+              .map(CompletableFuture::completedFuture)
+              .orElseGet(() -> CompletableFuture.supplyAsync(this::generateKey, blockingExecutor))
+              .thenCompose(newKey -> runRotation(newKey, force))
+              .thenApply(nodes ->
+                  ApiResponse.ok(new RotationResult(key.fingerprint(), nodes, unreachableNodes)));
+        });
   }
 
   /**
@@ -209,15 +205,14 @@ public final class KeyApi {
     List<NodeName> nodes = participants(force);
     ApiRequest request = ApiRequest.get("/local/key");
     return ClusterQueries.allOf(nodes.stream().map(node -> call(node, request)).toList())
-        .thenApply(
-            responses -> {
-              Map<NodeName, List<String>> keyIdsByNode = new TreeMap<>();
-              for (int i = 0; i < nodes.size(); i++) {
-                String[] ids = Json.parse(responses.get(i).body(), String[].class);
-                keyIdsByNode.put(nodes.get(i), Arrays.asList(ids));
-              }
-              return keyIdsByNode;
-            });
+        .thenApply(responses -> {
+          Map<NodeName, List<String>> keyIdsByNode = new TreeMap<>();
+          for (int i = 0; i < nodes.size(); i++) {
+            String[] ids = Json.parse(responses.get(i).body(), String[].class);
+            keyIdsByNode.put(nodes.get(i), Arrays.asList(ids));
+          }
+          return keyIdsByNode;
+        });
   }
 
   private static NodeName findNodeWithKey(String id, Map<NodeName, List<String>> keyIdsByNode) {
@@ -240,22 +235,21 @@ public final class KeyApi {
         clusterQueries.isSelf(node)
             ? localHandler.apply(request)
             : clusterQueries.forward(node, request, STEP_TIMEOUT);
-    return responseFuture.thenApply(
-        response -> {
-          if (response.status() == 404) {
-            throw ApiException.refused(
-                "node " + node + " runs an older version that cannot rotate its key",
-                "restart that node with the current version first");
-          }
-          if (response.status() != 200) {
-            Problem problem = Json.parse(response.body(), Problem.class);
-            throw new ApiException(
-                409,
-                "unfinished",
-                "key rotation failed on node " + node + ": " + problem.title(),
-                RETRY_HINT);
-          }
-          return response;
-        });
+    return responseFuture.thenApply(response -> {
+      if (response.status() == 404) {
+        throw ApiException.refused(
+            "node " + node + " runs an older version that cannot rotate its key",
+            "restart that node with the current version first");
+      }
+      if (response.status() != 200) {
+        Problem problem = Json.parse(response.body(), Problem.class);
+        throw new ApiException(
+            409,
+            "unfinished",
+            "key rotation failed on node " + node + ": " + problem.title(),
+            RETRY_HINT);
+      }
+      return response;
+    });
   }
 }

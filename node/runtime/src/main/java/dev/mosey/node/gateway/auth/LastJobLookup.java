@@ -33,9 +33,8 @@ record LastJobLookup(
   CompletableFuture<ApiResponse> find() {
     return handler
         .apply(request)
-        .thenCompose(
-            newest ->
-                isOwnJob(newest) ? CompletableFuture.completedFuture(newest) : search("local"));
+        .thenCompose(newest ->
+            isOwnJob(newest) ? CompletableFuture.completedFuture(newest) : search("local"));
   }
 
   private boolean isOwnJob(ApiResponse response) {
@@ -46,10 +45,8 @@ record LastJobLookup(
   /** Reads the queue and the history separately, so that a long queue cannot hide the last job. */
   private CompletableFuture<ApiResponse> search(String scope) {
     return list("jobs", scope)
-        .thenCompose(
-            queue ->
-                list("history", scope)
-                    .thenCompose(history -> choose(scope, List.of(queue, history))));
+        .thenCompose(queue ->
+            list("history", scope).thenCompose(history -> choose(scope, List.of(queue, history))));
   }
 
   private CompletableFuture<ApiResponse> list(String path, String scope) {

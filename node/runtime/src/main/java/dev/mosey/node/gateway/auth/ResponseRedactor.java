@@ -83,14 +83,13 @@ record ResponseRedactor(
     return CompletableFuture.completedFuture(id)
         .thenCompose(text -> jobLookup.apply(TaskSelection.parse(text).processId()))
         .exceptionally(failure -> Optional.empty())
-        .thenApply(
-            job -> {
-              boolean isForeign = job.filter(found -> user.equals(found.user())).isEmpty();
-              if (isForeign) {
-                action.accept(job.orElse(null));
-              }
-              return isForeign;
-            });
+        .thenApply(job -> {
+          boolean isForeign = job.filter(found -> user.equals(found.user())).isEmpty();
+          if (isForeign) {
+            action.accept(job.orElse(null));
+          }
+          return isForeign;
+        });
   }
 
   private CompletableFuture<Boolean> redactExplanation(ObjectNode explanation) {
@@ -102,20 +101,19 @@ record ResponseRedactor(
     List<CompletableFuture<Boolean>> redactions = new ArrayList<>();
     body.path("homes").forEach(home -> redactions.add(redactExplanation((ObjectNode) home)));
     return ClusterQueries.allOf(redactions)
-        .thenAccept(
-            results -> {
-              if (results.contains(true)) {
-                body.put(
-                    "summary",
-                    body.at("/figures/waiting").asLong()
-                        + " pending; "
-                        + String.join("; ", body.path("homes").findValuesAsText("summary")));
-              }
-              // With several queues, the nodes show only their slots.
-              if (results.equals(List.of(true))) {
-                PublicViews.redactCandidates(body);
-              }
-            });
+        .thenAccept(results -> {
+          if (results.contains(true)) {
+            body.put(
+                "summary",
+                body.at("/figures/waiting").asLong()
+                    + " pending; "
+                    + String.join("; ", body.path("homes").findValuesAsText("summary")));
+          }
+          // With several queues, the nodes show only their slots.
+          if (results.equals(List.of(true))) {
+            PublicViews.redactCandidates(body);
+          }
+        });
   }
 
   private CompletableFuture<?> redactMoves(ObjectNode body) {

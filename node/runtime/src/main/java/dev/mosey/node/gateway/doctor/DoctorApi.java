@@ -93,20 +93,18 @@ public final class DoctorApi {
         Route.localGet(
             OVERVIEW,
             (request, captures) ->
-                respond(
-                    () ->
-                        new Overview(
-                            clock.millis(),
-                            collector.networkMounts().stream().limit(SUBJECTS_MAX).toList(),
-                            hasRemotePeers() ? randomPort.open() : 0))));
+                respond(() ->
+                    new Overview(
+                        clock.millis(),
+                        collector.networkMounts().stream().limit(SUBJECTS_MAX).toList(),
+                        hasRemotePeers() ? randomPort.open() : 0))));
     api.add(
         Route.localPost(
             FACTS,
             (request, captures) ->
-                respond(
-                    () ->
-                        collector.collect(
-                            Json.parse(request.body(), FactCollector.Query.class), peers()))));
+                respond(() ->
+                    collector.collect(
+                        Json.parse(request.body(), FactCollector.Query.class), peers()))));
   }
 
   private CompletableFuture<ApiResponse> respond(Supplier<?> body) {
@@ -121,10 +119,8 @@ public final class DoctorApi {
 
   private boolean hasRemotePeers() {
     return peers().stream()
-        .anyMatch(
-            peer ->
-                peer.reachable()
-                    && !NodeAddress.isLoopback(NodeAddress.parse(peer.address()).host()));
+        .anyMatch(peer ->
+            peer.reachable() && !NodeAddress.isLoopback(NodeAddress.parse(peer.address()).host()));
   }
 
   private Diagnosis diagnose(ApiRequest request) {

@@ -98,18 +98,17 @@ public final class FactCollector {
     NodeFacts.Accounts accountFacts =
         new NodeFacts.Accounts(
             new TreeMap<>(), new ArrayList<>(), new ArrayList<>(), machine.hasPamFile());
-    lookups.forEach(
-        (user, lookup) -> {
-          try {
-            accounts.add(lookup.join());
-            accountFacts.uids().put(user, Integer.toUnsignedLong(accounts.getLast().uid()));
-          } catch (CompletionException e) {
-            (e.getCause() instanceof UnknownUserException
-                    ? accountFacts.missing()
-                    : accountFacts.failedLookups())
-                .add(user);
-          }
-        });
+    lookups.forEach((user, lookup) -> {
+      try {
+        accounts.add(lookup.join());
+        accountFacts.uids().put(user, Integer.toUnsignedLong(accounts.getLast().uid()));
+      } catch (CompletionException e) {
+        (e.getCause() instanceof UnknownUserException
+                ? accountFacts.missing()
+                : accountFacts.failedLookups())
+            .add(user);
+      }
+    });
     Map<String, String> unsavedTasks = new LinkedHashMap<>();
     queries.queryScheduler(SchedulerView::unsavedAtLastSleep).join().entrySet().stream()
         .limit(UNSAVED_TASKS_MAX)

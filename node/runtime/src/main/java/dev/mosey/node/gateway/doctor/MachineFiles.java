@@ -56,10 +56,9 @@ final class MachineFiles {
   boolean lacksNetworkHook() {
     return Files.exists(root.resolve("run/NetworkManager/devices"))
         && Stream.of("etc", "usr/lib")
-            .noneMatch(
-                prefix ->
-                    Files.isExecutable(
-                        root.resolve(prefix + "/NetworkManager/dispatcher.d/pre-down.d/mosey")));
+            .noneMatch(prefix ->
+                Files.isExecutable(
+                    root.resolve(prefix + "/NetworkManager/dispatcher.d/pre-down.d/mosey")));
   }
 
   /** True if the machine has a graphical login, whose power management may suspend it. */

@@ -34,10 +34,9 @@ record PortProbe(List<FailedConnection> failures, Set<String> connectedNodes) {
               () -> probe.connectToCluster(name, peer.address(), testPorts.getOrDefault(name, 0)));
         }
         if (peer.hello() != null && peer.hello().httpUrl() != null) {
-          executor.execute(
-              () ->
-                  probe.connect(
-                      name, URI.create(peer.hello().httpUrl()).getAuthority(), /* isHttp= */ true));
+          executor.execute(() ->
+              probe.connect(
+                  name, URI.create(peer.hello().httpUrl()).getAuthority(), /* isHttp= */ true));
         }
       }
     }
@@ -50,15 +49,10 @@ record PortProbe(List<FailedConnection> failures, Set<String> connectedNodes) {
     if (connect(node, address, /* isHttp= */ false) && testPort > 0) {
       NodeAddress target = new NodeAddress(NodeAddress.parse(address).host(), testPort);
       findError(target)
-          .ifPresent(
-              error ->
-                  failures.add(
-                      new FailedConnection(
-                          node,
-                          target.toString(),
-                          /* http= */ false,
-                          error,
-                          /* randomPort= */ true)));
+          .ifPresent(error ->
+              failures.add(
+                  new FailedConnection(
+                      node, target.toString(), /* http= */ false, error, /* randomPort= */ true)));
     }
   }
 

@@ -129,14 +129,13 @@ public final class ClusterFeed {
     activePolls.put(node, openCount);
     String cursor = cursors.get(node);
     return poll(node, cursor, Duration.ZERO)
-        .handle(
-            (page, failure) -> {
-              if (failure == null && cursor == null && !isInitialRound) {
-                events.onEventsMissed(node, "node " + node + " became reachable");
-              }
-              onPollResult(node, openCount, failure == null ? page : null);
-              return null;
-            });
+        .handle((page, failure) -> {
+          if (failure == null && cursor == null && !isInitialRound) {
+            events.onEventsMissed(node, "node " + node + " became reachable");
+          }
+          onPollResult(node, openCount, failure == null ? page : null);
+          return null;
+        });
   }
 
   private synchronized void onPollResult(NodeName node, long openCount, Page page) {
@@ -157,9 +156,8 @@ public final class ClusterFeed {
       return;
     }
     poll(node, page.place(), POLL_WAIT)
-        .whenComplete(
-            (nextPage, failure) ->
-                onPollResult(node, openCount, failure == null ? nextPage : null));
+        .whenComplete((nextPage, failure) ->
+            onPollResult(node, openCount, failure == null ? nextPage : null));
   }
 
   private CompletableFuture<Page> poll(NodeName node, String cursor, Duration wait) {
@@ -170,19 +168,18 @@ public final class ClusterFeed {
               .withParameter("wait", Long.toString(wait.toSeconds()));
       return clusterQueries
           .forward(node, request, wait)
-          .thenCompose(
-              response -> {
-                if (cursor != null && PeerGateways.isTooLarge(response)) {
-                  // An older node would fail on the same event in every poll.
-                  String reason = "an event of node " + node + " is too large to forward";
-                  return poll(node, /* cursor= */ null, Duration.ZERO)
-                      .thenApply(latest -> new Page(List.of(), latest.place(), reason));
-                }
-                if (response.status() != 200) {
-                  throw ApiException.unavailable("cannot read events from node " + node, null);
-                }
-                return CompletableFuture.completedFuture(Json.parse(response.body(), Page.class));
-              });
+          .thenCompose(response -> {
+            if (cursor != null && PeerGateways.isTooLarge(response)) {
+              // An older node would fail on the same event in every poll.
+              String reason = "an event of node " + node + " is too large to forward";
+              return poll(node, /* cursor= */ null, Duration.ZERO)
+                  .thenApply(latest -> new Page(List.of(), latest.place(), reason));
+            }
+            if (response.status() != 200) {
+              throw ApiException.unavailable("cannot read events from node " + node, null);
+            }
+            return CompletableFuture.completedFuture(Json.parse(response.body(), Page.class));
+          });
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }

@@ -95,13 +95,12 @@ final class EventLog {
     }
     return waiter
         .completeOnTimeout(null, timeout.toMillis(), TimeUnit.MILLISECONDS)
-        .thenApplyAsync(
-            ignored -> {
-              synchronized (this) {
-                waiters.removeIf(other -> other == waiter);
-                return readBatch(cursor, max);
-              }
-            });
+        .thenApplyAsync(ignored -> {
+          synchronized (this) {
+            waiters.removeIf(other -> other == waiter);
+            return readBatch(cursor, max);
+          }
+        });
   }
 
   private Batch readBatch(String cursor, int max) {

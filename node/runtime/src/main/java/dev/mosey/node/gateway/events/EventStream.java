@@ -133,15 +133,13 @@ public final class EventStream {
     }
     String cursor = lastId == null || lastId.isBlank() ? log.latestCursor() : lastId.trim();
     return feed.activate()
-        .thenApply(
-            ignored ->
-                HttpResponse.create()
-                    .addHeader(RawHeader.create("Cache-Control", "no-store"))
-                    .addHeader(RawHeader.create("X-Accel-Buffering", "no"))
-                    .withEntity(
-                        HttpEntities.create(
-                            MediaTypes.TEXT_EVENT_STREAM.toContentType(),
-                            stream(cursor, redactor))));
+        .thenApply(ignored ->
+            HttpResponse.create()
+                .addHeader(RawHeader.create("Cache-Control", "no-store"))
+                .addHeader(RawHeader.create("X-Accel-Buffering", "no"))
+                .withEntity(
+                    HttpEntities.create(
+                        MediaTypes.TEXT_EVENT_STREAM.toContentType(), stream(cursor, redactor))));
   }
 
   /** Returns the response body for one client, starting after the given cursor. */
@@ -151,18 +149,16 @@ public final class EventStream {
             Source.unfoldAsync(
                 new ClientState(cursor, Phase.STARTING), client -> nextChunk(client, redactor)))
         .backpressureTimeout(settings.stallTimeout())
-        .watchTermination(
-            (notUsed, termination) -> {
-              watchers.incrementAndGet();
-              termination.whenComplete(
-                  (ignored, failure) -> {
-                    watchers.decrementAndGet();
-                    if (failure instanceof java.util.concurrent.TimeoutException) {
-                      droppedWatchers.incrementAndGet();
-                    }
-                  });
-              return notUsed;
-            });
+        .watchTermination((notUsed, termination) -> {
+          watchers.incrementAndGet();
+          termination.whenComplete((ignored, failure) -> {
+            watchers.decrementAndGet();
+            if (failure instanceof java.util.concurrent.TimeoutException) {
+              droppedWatchers.incrementAndGet();
+            }
+          });
+          return notUsed;
+        });
   }
 
   private CompletionStage<Optional<Pair<ClientState, ByteString>>> nextChunk(

@@ -30,49 +30,43 @@ record HostCancellation(
     List<CompletableFuture<Boolean>> results =
         selected.stream().map(HostedTask::view).filter(this::matches).map(this::cancel).toList();
     return ClusterQueries.allOf(results)
-        .thenCompose(
-            outcomes -> {
-              int count = Collections.frequency(outcomes, true);
-              String message =
-                  count == 0
-                      ? "nothing was cancelled"
-                      : count == 1
-                          ? "cancelled 1 task on its host"
-                          : "cancelled " + count + " tasks on their hosts";
-              long wanted =
-                  selection.isWholeJob()
-                      ? selected.getFirst().jobSize()
-                      : selection.last() - selection.first() + 1L;
-              if (selected.size() != wanted) {
-                throw incomplete(
-                    message, "any tasks that are pending or on unreachable hosts remain");
-              }
-              if (count < outcomes.size()) {
-                throw incomplete(
-                    message, "a host cannot cancel a task that has already exited or left");
-              }
-              return hosts
-                  .tasksOf(selection)
-                  .thenApply(
-                      after ->
-                          ApiResponse.ok(
-                              Json.MAPPER
-                                  .<ObjectNode>valueToTree(
-                                      after
-                                          .find(selection)
-                                          .or(() -> known.find(selection))
-                                          .orElseThrow())
-                                  .put("changed", count)
-                                  .put("message", message)
-                                  .put(
-                                      "warning",
-                                      count == 0
-                                          ? null
-                                          : outage
-                                              + " and records the cancellation when it returns,"
-                                              + " unless it has restarted the task elsewhere")
-                                  .removeNulls()));
-            });
+        .thenCompose(outcomes -> {
+          int count = Collections.frequency(outcomes, true);
+          String message =
+              count == 0
+                  ? "nothing was cancelled"
+                  : count == 1
+                      ? "cancelled 1 task on its host"
+                      : "cancelled " + count + " tasks on their hosts";
+          long wanted =
+              selection.isWholeJob()
+                  ? selected.getFirst().jobSize()
+                  : selection.last() - selection.first() + 1L;
+          if (selected.size() != wanted) {
+            throw incomplete(message, "any tasks that are pending or on unreachable hosts remain");
+          }
+          if (count < outcomes.size()) {
+            throw incomplete(
+                message, "a host cannot cancel a task that has already exited or left");
+          }
+          return hosts
+              .tasksOf(selection)
+              .thenApply(after ->
+                  ApiResponse.ok(
+                      Json.MAPPER
+                          .<ObjectNode>valueToTree(
+                              after.find(selection).or(() -> known.find(selection)).orElseThrow())
+                          .put("changed", count)
+                          .put("message", message)
+                          .put(
+                              "warning",
+                              count == 0
+                                  ? null
+                                  : outage
+                                      + " and records the cancellation when it returns,"
+                                      + " unless it has restarted the task elsewhere")
+                          .removeNulls()));
+        });
   }
 
   private ApiException incomplete(String message, String remainder) {
@@ -97,14 +91,13 @@ record HostCancellation(
         .call(
             NodeName.of(task.host()),
             ApiRequest.post("/local/guests/" + task.id() + "/cancel").withUser(user))
-        .thenApply(
-            response -> {
-              if (response.status() != 200) {
-                throw ApiException.busy(
-                    "node " + task.host() + " did not confirm the cancellation of " + task.id(),
-                    "repeat the command");
-              }
-              return Json.parse(response.body(), Boolean.class);
-            });
+        .thenApply(response -> {
+          if (response.status() != 200) {
+            throw ApiException.busy(
+                "node " + task.host() + " did not confirm the cancellation of " + task.id(),
+                "repeat the command");
+          }
+          return Json.parse(response.body(), Boolean.class);
+        });
   }
 }

@@ -63,17 +63,16 @@ public final class HostFallback {
       CompletableFuture<T> atHome,
       TaskSelection id,
       Function<HostedTasks, CompletableFuture<T>> answer) {
-    return atHome.exceptionallyCompose(
-        failure -> {
-          if (cluster.isSelf(id.job().home())
-              || !(failure.getCause() instanceof ApiException error)
-              || !error.problem().code().equals("away")) {
-            return atHome;
-          }
-          return hosts
-              .tasksOf(id)
-              .thenCompose(tasks -> tasks.select(id).isEmpty() ? atHome : answer.apply(tasks));
-        });
+    return atHome.exceptionallyCompose(failure -> {
+      if (cluster.isSelf(id.job().home())
+          || !(failure.getCause() instanceof ApiException error)
+          || !error.problem().code().equals("away")) {
+        return atHome;
+      }
+      return hosts
+          .tasksOf(id)
+          .thenCompose(tasks -> tasks.select(id).isEmpty() ? atHome : answer.apply(tasks));
+    });
   }
 
   private Route.Handler recovering(Route.Handler atHome, Answer answer) {
@@ -107,28 +106,26 @@ public final class HostFallback {
     }
     return hosts
         .tasksOf(homes.stream().map(NodeName::value).toList())
-        .thenApply(
-            tasks -> {
-              tasks.silentHosts().forEach(onSilentHost);
-              return tasks.rows(/* expandArrays= */ true).stream()
-                  .filter(task -> !State.of(task.state()).isEnd())
-                  .toList();
-            });
+        .thenApply(tasks -> {
+          tasks.silentHosts().forEach(onSilentHost);
+          return tasks.rows(/* expandArrays= */ true).stream()
+              .filter(task -> !State.of(task.state()).isEnd())
+              .toList();
+        });
   }
 
   /** Returns the home's job or task with this number, if a host has it. */
   public CompletableFuture<List<ProcessId>> findNumber(NodeName home, long number) {
     return hosts
         .tasksOf(List.of(home.value()))
-        .thenApply(
-            tasks ->
-                Stream.concat(
-                        tasks.rows(/* expandArrays= */ false).stream(),
-                        tasks.rows(/* expandArrays= */ true).stream())
-                    .filter(job -> Objects.equals(job.number(), number))
-                    .map(job -> ProcessId.parse(job.id()))
-                    .distinct()
-                    .toList());
+        .thenApply(tasks ->
+            Stream.concat(
+                    tasks.rows(/* expandArrays= */ false).stream(),
+                    tasks.rows(/* expandArrays= */ true).stream())
+                .filter(job -> Objects.equals(job.number(), number))
+                .map(job -> ProcessId.parse(job.id()))
+                .distinct()
+                .toList());
   }
 
   /**
@@ -143,16 +140,15 @@ public final class HostFallback {
     }
     return hosts
         .tasksOf(homes)
-        .thenApply(
-            tasks ->
-                withRows(
-                    page,
-                    tasks.rows(query.expandArrays()).stream()
-                        .filter(query::matches)
-                        .filter(job -> isListed(job, query, historyOnly))
-                        .toList(),
-                    tasks.notes(),
-                    page.incomplete()));
+        .thenApply(tasks ->
+            withRows(
+                page,
+                tasks.rows(query.expandArrays()).stream()
+                    .filter(query::matches)
+                    .filter(job -> isListed(job, query, historyOnly))
+                    .toList(),
+                tasks.notes(),
+                page.incomplete()));
   }
 
   private static List<String> unreachableHomes(Page<JobView> page) {
@@ -181,35 +177,33 @@ public final class HostFallback {
     }
     return hosts
         .tasksOf(homes)
-        .thenApply(
-            tasks -> {
-              List<JobView> rows = new ArrayList<>();
-              Set<String> incomplete = new TreeSet<>();
-              for (String id : ids) {
-                String home = id.substring(0, Math.max(0, id.indexOf('.')));
-                if (page.incomplete().contains(home)
-                    && page.items().stream().noneMatch(job -> job.id().equals(id))) {
-                  Optional<JobView> row = tasks.find(TaskSelection.parse(id));
-                  row.ifPresent(rows::add);
-                  if (row.isEmpty() || row.get().array() != null) {
-                    incomplete.add(home);
-                  }
-                }
+        .thenApply(tasks -> {
+          List<JobView> rows = new ArrayList<>();
+          Set<String> incomplete = new TreeSet<>();
+          for (String id : ids) {
+            String home = id.substring(0, Math.max(0, id.indexOf('.')));
+            if (page.incomplete().contains(home)
+                && page.items().stream().noneMatch(job -> job.id().equals(id))) {
+              Optional<JobView> row = tasks.find(TaskSelection.parse(id));
+              row.ifPresent(rows::add);
+              if (row.isEmpty() || row.get().array() != null) {
+                incomplete.add(home);
               }
-              return withRows(page, rows, tasks.notes(), List.copyOf(incomplete));
-            });
+            }
+          }
+          return withRows(page, rows, tasks.notes(), List.copyOf(incomplete));
+        });
   }
 
   private static Page<JobView> withRows(
       Page<JobView> page, List<JobView> rows, List<String> hostNotes, List<String> incomplete) {
     List<String> homes = rows.stream().map(JobView::home).distinct().toList();
     List<String> notes = new ArrayList<>(page.notes());
-    homes.forEach(
-        home ->
-            notes.add(
-                "showing the tasks of "
-                    + home
-                    + " that are on reachable hosts; its pending and finished tasks are missing"));
+    homes.forEach(home ->
+        notes.add(
+            "showing the tasks of "
+                + home
+                + " that are on reachable hosts; its pending and finished tasks are missing"));
     notes.addAll(hostNotes);
     return new Page<>(
         Stream.concat(rows.stream(), page.items().stream()).toList(),
@@ -262,22 +256,18 @@ public final class HostFallback {
               job.id() + (job.host() == null ? "" : " on " + job.host()) + ": " + job.reason();
           return fileRemark
               .apply(job)
-              .thenApply(
-                  remark ->
-                      ApiResponse.ok(
-                          new WhyView(
-                              job.id(),
-                              job.state(),
-                              summary
-                                  + remark.map(text -> "; " + text).orElse("")
-                                  + "; "
-                                  + job.note(),
-                              job.cause().word(),
-                              /* nodes= */ null,
-                              /* moves= */ null,
-                              /* recoverySeconds= */ null,
-                              /* figures= */ null,
-                              /* stays= */ null)));
+              .thenApply(remark ->
+                  ApiResponse.ok(
+                      new WhyView(
+                          job.id(),
+                          job.state(),
+                          summary + remark.map(text -> "; " + text).orElse("") + "; " + job.note(),
+                          job.cause().word(),
+                          /* nodes= */ null,
+                          /* moves= */ null,
+                          /* recoverySeconds= */ null,
+                          /* figures= */ null,
+                          /* stays= */ null)));
         });
   }
 
@@ -310,22 +300,21 @@ public final class HostFallback {
         .call(
             NodeName.of(task.host()),
             request.withPath(List.of("local", "guests", task.id(), "output")))
-        .thenApply(
-            response -> {
-              if (response.status() != 200) {
-                return response;
-              }
-              ProcessHost.BufferedOutput part =
-                  Json.parse(response.body(), ProcessHost.BufferedOutput.class);
-              return ApiResponse.ok(
-                  new OutputPart(
-                      part.offset(),
-                      part.size(),
-                      task.state(),
-                      /* truncated= */ false,
-                      task.incarnation(),
-                      part.bytes()));
-            });
+        .thenApply(response -> {
+          if (response.status() != 200) {
+            return response;
+          }
+          ProcessHost.BufferedOutput part =
+              Json.parse(response.body(), ProcessHost.BufferedOutput.class);
+          return ApiResponse.ok(
+              new OutputPart(
+                  part.offset(),
+                  part.size(),
+                  task.state(),
+                  /* truncated= */ false,
+                  task.incarnation(),
+                  part.bytes()));
+        });
   }
 
   /**
@@ -363,10 +352,8 @@ public final class HostFallback {
     String home = path.get(1).split("\\.", 2)[0];
     OptionalLong sinceMillis =
         cluster.nodes().stream()
-            .filter(
-                node ->
-                    !node.reachable()
-                        && (JobNumber.isNumber(home) || node.name().value().equals(home)))
+            .filter(node ->
+                !node.reachable() && (JobNumber.isNumber(home) || node.name().value().equals(home)))
             .mapToLong(MembershipView.Node::unreachableSinceMillis)
             .max();
     return path.getFirst().equals("processes")

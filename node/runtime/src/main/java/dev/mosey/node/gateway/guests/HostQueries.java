@@ -54,44 +54,41 @@ record HostQueries(ClusterQueries cluster, Api api) {
           && !homes.contains(host.name().value())) {
         lists.add(
             fetch(host.name(), request, new ArrayList<>())
-                .exceptionally(
-                    failure -> {
-                      notes.add(ClusterQueries.describeFailure(host.name(), failure));
-                      if (!(ErrorMessages.unwrap(failure) instanceof ApiException error)
-                          || error.problem().status() >= 500) {
-                        silentHosts.add(host.name());
-                      }
-                      return List.of();
-                    }));
+                .exceptionally(failure -> {
+                  notes.add(ClusterQueries.describeFailure(host.name(), failure));
+                  if (!(ErrorMessages.unwrap(failure) instanceof ApiException error)
+                      || error.problem().status() >= 500) {
+                    silentHosts.add(host.name());
+                  }
+                  return List.of();
+                }));
       }
     }
     return ClusterQueries.allOf(lists)
-        .thenApply(
-            results ->
-                new HostedTasks(
-                    results.stream().flatMap(List::stream).toList(),
-                    List.copyOf(notes),
-                    Set.copyOf(silentHosts)));
+        .thenApply(results ->
+            new HostedTasks(
+                results.stream().flatMap(List::stream).toList(),
+                List.copyOf(notes),
+                Set.copyOf(silentHosts)));
   }
 
   private CompletableFuture<List<HostedTask>> fetch(
       NodeName host, ApiRequest request, List<HostedTask> tasks) {
     return call(host, request)
-        .thenCompose(
-            response -> {
-              if (response.status() != 200) {
-                throw ApiException.refused(
-                    "node "
-                        + host
-                        + (response.status() == 404 ? " is too old" : " failed")
-                        + " to list the tasks of unreachable homes");
-              }
-              boolean hasMore =
-                  tasks.addAll(List.of(Json.parse(response.body(), HostedTask[].class)))
-                      && tasks.getLast().hasMore();
-              return hasMore
-                  ? fetch(host, request.withParameter("after", tasks.getLast().view().id()), tasks)
-                  : CompletableFuture.completedFuture(tasks);
-            });
+        .thenCompose(response -> {
+          if (response.status() != 200) {
+            throw ApiException.refused(
+                "node "
+                    + host
+                    + (response.status() == 404 ? " is too old" : " failed")
+                    + " to list the tasks of unreachable homes");
+          }
+          boolean hasMore =
+              tasks.addAll(List.of(Json.parse(response.body(), HostedTask[].class)))
+                  && tasks.getLast().hasMore();
+          return hasMore
+              ? fetch(host, request.withParameter("after", tasks.getLast().view().id()), tasks)
+              : CompletableFuture.completedFuture(tasks);
+        });
   }
 }

@@ -56,11 +56,9 @@ record HostedTasks(List<HostedTask> tasks, List<String> notes, Set<NodeName> sil
   List<HostedTask> select(TaskSelection selection) {
     return tasks.stream()
         .filter(task -> task.id().jobId().equals(selection.job()))
-        .filter(
-            task ->
-                selection.isWholeJob()
-                    || (task.id().task() >= selection.first()
-                        && task.id().task() <= selection.last()))
+        .filter(task ->
+            selection.isWholeJob()
+                || (task.id().task() >= selection.first() && task.id().task() <= selection.last()))
         .toList();
   }
 

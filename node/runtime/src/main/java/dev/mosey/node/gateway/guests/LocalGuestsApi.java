@@ -77,22 +77,20 @@ public final class LocalGuestsApi {
     String prefix = request.text("id").map(id -> id + ".").orElse("");
     CompletableFuture<List<ProcessHost.GuestStatus>> guests =
         queries.ask(queries.actors().host(), replyTo -> new ProcessHost.ListGuests(homes, replyTo));
-    return guests.thenApply(
-        statuses -> {
-          NavigableMap<String, ProcessHost.GuestStatus> latest = new TreeMap<>();
-          statuses.stream()
-              .filter(
-                  status ->
-                      isListed(status.guest()) && (status.guest().id() + ".").startsWith(prefix))
-              .sorted(Comparator.comparingInt(status -> status.guest().incarnation()))
-              .forEach(status -> latest.put(status.guest().id().toString(), status));
-          return ApiResponse.ok(
-              NodeLists.fitting(
-                  latest.tailMap(after, /* inclusive= */ false).entrySet().stream()
-                      .limit(TASKS_PER_CALL)
-                      .map(task -> entry(task.getValue(), latest.higherKey(task.getKey()) != null))
-                      .toList()));
-        });
+    return guests.thenApply(statuses -> {
+      NavigableMap<String, ProcessHost.GuestStatus> latest = new TreeMap<>();
+      statuses.stream()
+          .filter(
+              status -> isListed(status.guest()) && (status.guest().id() + ".").startsWith(prefix))
+          .sorted(Comparator.comparingInt(status -> status.guest().incarnation()))
+          .forEach(status -> latest.put(status.guest().id().toString(), status));
+      return ApiResponse.ok(
+          NodeLists.fitting(
+              latest.tailMap(after, /* inclusive= */ false).entrySet().stream()
+                  .limit(TASKS_PER_CALL)
+                  .map(task -> entry(task.getValue(), latest.higherKey(task.getKey()) != null))
+                  .toList()));
+    });
   }
 
   /**
@@ -132,14 +130,12 @@ public final class LocalGuestsApi {
             replyTo ->
                 new ProcessHost.ReadOutput(
                     id, query.stream(), query.offset(), query.maxBytes(), replyTo));
-    return output.thenApply(
-        part ->
-            ApiResponse.ok(
-                part.orElseThrow(
-                    () ->
-                        ApiException.unavailable(
-                            self + " has no output of " + id + ", and its home is unreachable",
-                            "try again when " + id.home() + " is back"))));
+    return output.thenApply(part ->
+        ApiResponse.ok(
+            part.orElseThrow(() ->
+                ApiException.unavailable(
+                    self + " has no output of " + id + ", and its home is unreachable",
+                    "try again when " + id.home() + " is back"))));
   }
 
   private CompletableFuture<ApiResponse> cancel(ApiRequest request, ProcessId id) {
@@ -149,10 +145,9 @@ public final class LocalGuestsApi {
             replyTo ->
                 new ProcessHost.CancelGuests(
                     id.jobId(), id.task(), id.task(), request.user(), replyTo));
-    return cancelled.thenCompose(
-        reply ->
-            queries
-                .awaitSaved(reply.host(), reply.saved())
-                .thenApply(_ -> ApiResponse.ok(!reply.tasks().isEmpty())));
+    return cancelled.thenCompose(reply ->
+        queries
+            .awaitSaved(reply.host(), reply.saved())
+            .thenApply(_ -> ApiResponse.ok(!reply.tasks().isEmpty())));
   }
 }

@@ -71,10 +71,9 @@ final class ResultsApi {
                 (request, captures) ->
                     transfers
                         .resume(request)
-                        .orElseGet(
-                            () ->
-                                jobs.requireAnywhere(TaskSelection.parse(captures.getFirst()))
-                                    .thenCompose(job -> receive(request, job))))
+                        .orElseGet(() ->
+                            jobs.requireAnywhere(TaskSelection.parse(captures.getFirst()))
+                                .thenCompose(job -> receive(request, job))))
             .query("to", "to_id", Transfers.PARAMETER)
             .response(Schema.anyOf(Schema.published("results"), Schema.published("transfer")))
             .longRunning());

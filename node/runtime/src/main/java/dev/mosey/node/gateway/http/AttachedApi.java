@@ -155,20 +155,19 @@ public final class AttachedApi {
       long stdoutOffset = apiRequest.number("stdout", 0, -1, Long.MAX_VALUE);
       long stderrOffset = apiRequest.number("stderr", 0, -1, Long.MAX_VALUE);
       return fetchJob(id)
-          .handle(
-              (task, failure) -> {
-                if (failure != null && !isUnavailable(failure)) {
-                  throw failure instanceof CompletionException wrapper
-                      ? wrapper
-                      : new CompletionException(failure);
-                }
-                // A client that attaches for the first time (negative offset) may name any job, in
-                // any state.
-                if (task != null && (stdoutOffset < 0 || isRunning(task))) {
-                  checkAttached(task);
-                }
-                return serveOutput(id, stdoutOffset, stderrOffset);
-              });
+          .handle((task, failure) -> {
+            if (failure != null && !isUnavailable(failure)) {
+              throw failure instanceof CompletionException wrapper
+                  ? wrapper
+                  : new CompletionException(failure);
+            }
+            // A client that attaches for the first time (negative offset) may name any job, in
+            // any state.
+            if (task != null && (stdoutOffset < 0 || isRunning(task))) {
+              checkAttached(task);
+            }
+            return serveOutput(id, stdoutOffset, stderrOffset);
+          });
     }
     return serveInput(request, id);
   }
@@ -176,13 +175,12 @@ public final class AttachedApi {
   private HttpResponse serveOutput(ProcessId id, long stdoutOffset, long stderrOffset) {
     Source<ByteString, NotUsed> source =
         StreamConverters.asOutputStream(IDLE_TIMEOUT)
-            .mapMaterializedValue(
-                out -> {
-                  Thread.ofVirtual()
-                      .name("attached-output")
-                      .start(() -> relayOutput(id, stdoutOffset, stderrOffset, out));
-                  return NotUsed.getInstance();
-                });
+            .mapMaterializedValue(out -> {
+              Thread.ofVirtual()
+                  .name("attached-output")
+                  .start(() -> relayOutput(id, stdoutOffset, stderrOffset, out));
+              return NotUsed.getInstance();
+            });
     return HttpResponse.create()
         .withEntity(HttpEntities.create(ContentTypes.APPLICATION_OCTET_STREAM, source));
   }
@@ -243,26 +241,25 @@ public final class AttachedApi {
     CompletableFuture<HttpResponse> response = new CompletableFuture<>();
     Thread.ofVirtual()
         .name("attached-input")
-        .start(
-            () -> {
-              openStreams.incrementAndGet();
-              try (in) {
-                relayInput(id, in);
-                response.complete(HttpResponse.create().withStatus(204));
-              } catch (IOException | RuntimeException e) {
-                LOG.debug("event=attached-input-broken id={} reason=\"{}\"", id, e.toString());
-                response.completeExceptionally(
-                    e.getCause() instanceof ApiException apiError
-                        ? apiError
-                        : ApiException.unavailable(
-                            "cannot send input to " + id + " on its host",
-                            "see the node's log for details"));
-              } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-              } finally {
-                openStreams.decrementAndGet();
-              }
-            });
+        .start(() -> {
+          openStreams.incrementAndGet();
+          try (in) {
+            relayInput(id, in);
+            response.complete(HttpResponse.create().withStatus(204));
+          } catch (IOException | RuntimeException e) {
+            LOG.debug("event=attached-input-broken id={} reason=\"{}\"", id, e.toString());
+            response.completeExceptionally(
+                e.getCause() instanceof ApiException apiError
+                    ? apiError
+                    : ApiException.unavailable(
+                        "cannot send input to " + id + " on its host",
+                        "see the node's log for details"));
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          } finally {
+            openStreams.decrementAndGet();
+          }
+        });
     return response;
   }
 
@@ -394,14 +391,13 @@ public final class AttachedApi {
     return jobLookup
         .apply(id)
         .orTimeout(HOME_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
-        .handle(
-            (task, failure) -> {
-              if (failure != null) {
-                throw ApiException.unavailable(
-                    "the home node of " + id + " is not responding", "try again later");
-              }
-              return task.orElseThrow(() -> noSuchJob(id));
-            });
+        .handle((task, failure) -> {
+          if (failure != null) {
+            throw ApiException.unavailable(
+                "the home node of " + id + " is not responding", "try again later");
+          }
+          return task.orElseThrow(() -> noSuchJob(id));
+        });
   }
 
   private static ApiException noSuchJob(ProcessId id) {

@@ -181,9 +181,8 @@ public final class HttpServer {
     try {
       return route(request)
           .exceptionally(HttpServer::errorResponse)
-          .thenApply(
-              httpResponse ->
-                  Compression.maybeCompress(httpResponse, header(request, "Accept-Encoding")));
+          .thenApply(httpResponse ->
+              Compression.maybeCompress(httpResponse, header(request, "Accept-Encoding")));
     } catch (Exception e) {
       request.discardEntityBytes(system);
       return completedStage(errorResponse(e));
@@ -311,16 +310,15 @@ public final class HttpServer {
               }
             },
             system)
-        .handle(
-            (ignored, failure) -> {
-              if (size.get() > settings.bodyBytesMax()) {
-                throw tooLarge();
-              }
-              if (failure != null) {
-                throw bodyReadError(failure);
-              }
-              return buffer.toByteArray();
-            });
+        .handle((ignored, failure) -> {
+          if (size.get() > settings.bodyBytesMax()) {
+            throw tooLarge();
+          }
+          if (failure != null) {
+            throw bodyReadError(failure);
+          }
+          return buffer.toByteArray();
+        });
   }
 
   private ApiException tooLarge() {
@@ -411,21 +409,19 @@ public final class HttpServer {
     routes.api().checkQuery(request);
     List<NodeName> restarting = routes.restarts().restarting();
     return handle(requester, request)
-        .thenApply(
-            response -> {
-              Optional<NodeName> awaited =
-                  routes.restarts().awaitedBy(request, response, restarting);
-              if (awaited.isPresent()) {
-                return jsonResponse(response)
-                    .addHeader(RawHeader.create("Mosey-Restarting", awaited.get().value()));
-              }
-              if (routes.isRetryFutile().test(request, response)) {
-                return jsonResponse(response).removeHeader("Retry-After");
-              }
-              return isRawOutput && response.status() == 200
-                  ? outputResponse(response)
-                  : jsonResponse(response);
-            });
+        .thenApply(response -> {
+          Optional<NodeName> awaited = routes.restarts().awaitedBy(request, response, restarting);
+          if (awaited.isPresent()) {
+            return jsonResponse(response)
+                .addHeader(RawHeader.create("Mosey-Restarting", awaited.get().value()));
+          }
+          if (routes.isRetryFutile().test(request, response)) {
+            return jsonResponse(response).removeHeader("Retry-After");
+          }
+          return isRawOutput && response.status() == 200
+              ? outputResponse(response)
+              : jsonResponse(response);
+        });
   }
 
   private CompletableFuture<ApiResponse> handle(Requester requester, ApiRequest request) {
@@ -549,8 +545,7 @@ public final class HttpServer {
   static void disableTimeout(HttpRequest request) {
     request
         .getHeader(TimeoutAccess.class)
-        .ifPresent(
-            header ->
-                header.timeoutAccess().updateTimeout(scala.concurrent.duration.Duration.Inf()));
+        .ifPresent(header ->
+            header.timeoutAccess().updateTimeout(scala.concurrent.duration.Duration.Inf()));
   }
 }

@@ -143,12 +143,11 @@ final class PortsApi {
     Connection connection = new Connection(tunnel, new CompletableFuture<>());
     Optional.ofNullable(awaitingInput.put(path, connection)).ifPresent(PortsApi::abort);
     CompletableFuture.delayedExecutor(IDLE_TIMEOUT.toSeconds(), TimeUnit.SECONDS, THREADS)
-        .execute(
-            () -> {
-              if (awaitingInput.remove(path, connection)) {
-                abort(connection);
-              }
-            });
+        .execute(() -> {
+          if (awaitingInput.remove(path, connection)) {
+            abort(connection);
+          }
+        });
     return HttpResponse.create()
         .withEntity(
             HttpEntities.create(

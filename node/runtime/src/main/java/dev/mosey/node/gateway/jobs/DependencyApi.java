@@ -62,10 +62,9 @@ public final class DependencyApi {
             "local/singleton",
             (request, captures) ->
                 queries
-                    .queryHome(
-                        view ->
-                            view.singletonClaims(
-                                request.text("user").orElse(""), request.text("name").orElse("")))
+                    .queryHome(view ->
+                        view.singletonClaims(
+                            request.text("user").orElse(""), request.text("name").orElse("")))
                     .thenApply(ApiResponse::ok)));
   }
 
@@ -77,21 +76,17 @@ public final class DependencyApi {
     int from = (int) request.number("from", 0, 0, Integer.MAX_VALUE);
     return queries
         .queryHome(view -> view.dependencyProgress(job))
-        .thenCompose(
-            progress ->
-                progress.map(CompletableFuture::completedFuture).orElseGet(() -> finalOutcome(job)))
+        .thenCompose(progress ->
+            progress.map(CompletableFuture::completedFuture).orElseGet(() -> finalOutcome(job)))
         .thenApply(outcome -> ApiResponse.ok(DependencyPage.of(outcome, from)));
   }
 
   private CompletableFuture<DependencyEnded> finalOutcome(JobId job) {
     return reader
         .dependencyOutcome(job)
-        .thenApply(
-            outcome ->
-                outcome.orElseThrow(
-                    () ->
-                        new ApiException(
-                            409, "not_ended", job + " has not finished", /* hint= */ null)));
+        .thenApply(outcome ->
+            outcome.orElseThrow(() ->
+                new ApiException(409, "not_ended", job + " has not finished", /* hint= */ null)));
   }
 
   /**
@@ -104,17 +99,16 @@ public final class DependencyApi {
   private CompletableFuture<Optional<DependencyEnded>> fetchPages(
       JobId job, int from, List<DependencyPage> pages) {
     return call(job.home(), ApiRequest.get("/local/dependency/" + job + "?from=" + from))
-        .thenCompose(
-            response -> {
-              if (response.status() != 200) {
-                return CompletableFuture.completedFuture(Optional.empty());
-              }
-              DependencyPage page = Json.parse(response.body(), DependencyPage.class);
-              pages.add(page);
-              return page.next() == null
-                  ? CompletableFuture.completedFuture(Optional.of(DependencyPage.join(pages)))
-                  : fetchPages(job, page.next(), pages);
-            });
+        .thenCompose(response -> {
+          if (response.status() != 200) {
+            return CompletableFuture.completedFuture(Optional.empty());
+          }
+          DependencyPage page = Json.parse(response.body(), DependencyPage.class);
+          pages.add(page);
+          return page.next() == null
+              ? CompletableFuture.completedFuture(Optional.of(DependencyPage.join(pages)))
+              : fetchPages(job, page.next(), pages);
+        });
   }
 
   /**
@@ -134,41 +128,37 @@ public final class DependencyApi {
       } else if (node.isHome() && !clusterQueries.isSelf(node.name())) {
         answers.add(
             claimsAt(node.name(), check)
-                .exceptionally(
-                    failure -> {
-                      unreachable.add(node.name());
-                      return List.of();
-                    }));
+                .exceptionally(failure -> {
+                  unreachable.add(node.name());
+                  return List.of();
+                }));
       }
     }
     answers.add(
         hosts.runningJobs(departed, unreachable::add).thenApply(tasks -> claimsOf(tasks, check)));
     return ClusterQueries.allOf(answers)
-        .thenApply(
-            claims ->
-                new BooksCommand.SingletonClaims(
-                    check.job(),
-                    check.name(),
-                    claims.stream().flatMap(List::stream).toList(),
-                    unreachable,
-                    departed));
+        .thenApply(claims ->
+            new BooksCommand.SingletonClaims(
+                check.job(),
+                check.name(),
+                claims.stream().flatMap(List::stream).toList(),
+                unreachable,
+                departed));
   }
 
   private static List<SingletonClaim> claimsOf(
       List<JobView> runningTasks, HomeEffect.CheckSingleton check) {
     return runningTasks.stream()
-        .filter(
-            task ->
-                check.user().equals(task.user())
-                    && check.name().equals(Objects.requireNonNullElse(task.name(), "")))
-        .map(
-            task ->
-                new SingletonClaim(
-                    ProcessId.parse(task.id()).jobId(),
-                    /* submittedAt= */ 0,
-                    /* active= */ true,
-                    /* contending= */ false,
-                    /* blocker= */ null))
+        .filter(task ->
+            check.user().equals(task.user())
+                && check.name().equals(Objects.requireNonNullElse(task.name(), "")))
+        .map(task ->
+            new SingletonClaim(
+                ProcessId.parse(task.id()).jobId(),
+                /* submittedAt= */ 0,
+                /* active= */ true,
+                /* contending= */ false,
+                /* blocker= */ null))
         .toList();
   }
 
@@ -179,44 +169,40 @@ public final class DependencyApi {
             .withParameter("user", check.user())
             .withParameter("name", check.name());
     return call(home, request)
-        .thenCompose(
-            response ->
-                response.status() == 404
-                    ? claimsFromListing(
-                        home,
-                        ApiRequest.get("/jobs?scope=local&brief=true&limit=16")
-                            .withParameter("user", check.user()),
-                        check.name(),
-                        new ArrayList<>())
-                    : CompletableFuture.completedFuture(
-                        List.of(
-                            Json.parse(requireOk(home, response).body(), SingletonClaim[].class))));
+        .thenCompose(response ->
+            response.status() == 404
+                ? claimsFromListing(
+                    home,
+                    ApiRequest.get("/jobs?scope=local&brief=true&limit=16")
+                        .withParameter("user", check.user()),
+                    check.name(),
+                    new ArrayList<>())
+                : CompletableFuture.completedFuture(
+                    List.of(Json.parse(requireOk(home, response).body(), SingletonClaim[].class))));
   }
 
   /** Derives the claims of an older home, which has no singleton jobs, from its job list. */
   private CompletableFuture<List<SingletonClaim>> claimsFromListing(
       NodeName home, ApiRequest request, String name, List<SingletonClaim> claims) {
     return call(home, request)
-        .thenCompose(
-            response -> {
-              Page<JobView> page = ClusterQueries.parseJobPage(requireOk(home, response));
-              for (JobView job : page.items()) {
-                if (name.equals(Objects.requireNonNullElse(job.name(), ""))) {
-                  boolean isActive = !Set.of("waiting", "held").contains(job.state());
-                  claims.add(
-                      new SingletonClaim(
-                          JobId.parse(job.id()),
-                          job.submitted().toEpochMilli(),
-                          isActive,
-                          /* contending= */ false,
-                          /* blocker= */ null));
-                }
-              }
-              return page.next() == null
-                  ? CompletableFuture.completedFuture(claims)
-                  : claimsFromListing(
-                      home, request.withParameter("after", page.next()), name, claims);
-            });
+        .thenCompose(response -> {
+          Page<JobView> page = ClusterQueries.parseJobPage(requireOk(home, response));
+          for (JobView job : page.items()) {
+            if (name.equals(Objects.requireNonNullElse(job.name(), ""))) {
+              boolean isActive = !Set.of("waiting", "held").contains(job.state());
+              claims.add(
+                  new SingletonClaim(
+                      JobId.parse(job.id()),
+                      job.submitted().toEpochMilli(),
+                      isActive,
+                      /* contending= */ false,
+                      /* blocker= */ null));
+            }
+          }
+          return page.next() == null
+              ? CompletableFuture.completedFuture(claims)
+              : claimsFromListing(home, request.withParameter("after", page.next()), name, claims);
+        });
   }
 
   private static ApiResponse requireOk(NodeName home, ApiResponse response) {

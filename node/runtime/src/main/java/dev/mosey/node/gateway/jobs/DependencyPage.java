@@ -26,9 +26,8 @@ record DependencyPage(
     Integer next =
         Stream.of(outcome.ok(), outcome.bad(), outcome.started())
             .filter(Objects::nonNull)
-            .flatMap(
-                ranges ->
-                    ranges.stream().filter(range -> range.to() >= from).skip(RANGES_MAX).limit(1))
+            .flatMap(ranges ->
+                ranges.stream().filter(range -> range.to() >= from).skip(RANGES_MAX).limit(1))
             .map(Run::from)
             .min(Integer::compare)
             .orElse(null);

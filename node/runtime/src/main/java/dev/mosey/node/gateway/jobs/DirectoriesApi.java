@@ -124,12 +124,11 @@ public final class DirectoriesApi implements DirectoryPeers {
     ApiRequest request = ApiRequest.post("/" + route).withBody(Json.bytes(body));
     return CompletableFuture.completedFuture(node)
         .thenCompose(peer -> clusterQueries.forward(peer, request, extraTimeout))
-        .thenApply(
-            response ->
-                switch (response.status()) {
-                  case 200 -> Json.parse(response.body(), Finding.class);
-                  case 404 -> new Finding(Verdict.OLD_VERSION, null);
-                  default -> new Finding(Verdict.UNKNOWN, null);
-                });
+        .thenApply(response ->
+            switch (response.status()) {
+              case 200 -> Json.parse(response.body(), Finding.class);
+              case 404 -> new Finding(Verdict.OLD_VERSION, null);
+              default -> new Finding(Verdict.UNKNOWN, null);
+            });
   }
 }

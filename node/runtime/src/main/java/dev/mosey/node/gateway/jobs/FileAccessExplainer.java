@@ -68,16 +68,15 @@ public final class FileAccessExplainer {
     ArraySpec array = ArraySpec.parse(job.array());
     return reader
         .tasksByState(job)
-        .thenCompose(
-            tasks ->
-                remarkOnRemoteTask(
-                    JobId.parse(job.id()),
-                    reader,
-                    tasks.getOrDefault(JobView.State.RUNNING, new TaskRangeSet()).ranges().stream()
-                        .flatMapToInt(range -> IntStream.rangeClosed(range.from(), range.to()))
-                        .limit(SAMPLED_TASKS_MAX)
-                        .map(array::indexAt)
-                        .iterator()));
+        .thenCompose(tasks ->
+            remarkOnRemoteTask(
+                JobId.parse(job.id()),
+                reader,
+                tasks.getOrDefault(JobView.State.RUNNING, new TaskRangeSet()).ranges().stream()
+                    .flatMapToInt(range -> IntStream.rangeClosed(range.from(), range.to()))
+                    .limit(SAMPLED_TASKS_MAX)
+                    .map(array::indexAt)
+                    .iterator()));
   }
 
   /** The first running task outside the home stands for its array. */
@@ -88,15 +87,12 @@ public final class FileAccessExplainer {
     }
     return reader
         .find(array, indices.next())
-        .thenCompose(
-            found ->
-                found
-                    .filter(task -> !array.home().value().equals(task.host()))
-                    .map(
-                        task ->
-                            remark(task)
-                                .thenApply(remark -> remark.map(text -> task.id() + ": " + text)))
-                    .orElseGet(() -> remarkOnRemoteTask(array, reader, indices)));
+        .thenCompose(found ->
+            found
+                .filter(task -> !array.home().value().equals(task.host()))
+                .map(task ->
+                    remark(task).thenApply(remark -> remark.map(text -> task.id() + ": " + text)))
+                .orElseGet(() -> remarkOnRemoteTask(array, reader, indices)));
   }
 
   /** Returns no remark if the task uses no mount, or if its host does not answer. */
@@ -116,11 +112,10 @@ public final class FileAccessExplainer {
     ApiRequest request = ApiRequest.get("/local/mounts/" + job.id());
     return CompletableFuture.completedFuture(NodeName.of(job.host()))
         .thenCompose(host -> clusterQueries.forward(host, request, Duration.ZERO))
-        .thenApply(
-            response ->
-                Stream.of(Json.parse(response.body(), TaskMount.Usage[].class))
-                    .findAny()
-                    .map(usage -> describeUsage(usage, job)))
+        .thenApply(response ->
+            Stream.of(Json.parse(response.body(), TaskMount.Usage[].class))
+                .findAny()
+                .map(usage -> describeUsage(usage, job)))
         .exceptionally(failure -> Optional.empty());
   }
 

@@ -81,23 +81,22 @@ final class FreezeApi {
     long startNanos = System.nanoTime();
     return reader
         .findArraySpec(id.job())
-        .thenCompose(
-            array -> {
-              List<Run> tasks = id.positions(array.orElse(null));
-              if (id.isWholeJob() && array.isPresent() || id.first() != id.last()) {
-                throw ApiException.badRequest(
-                    idText + " refers to more than one task",
-                    "specify one array task, such as " + id.job() + "." + array.get().indexAt(0));
-              }
+        .thenCompose(array -> {
+          List<Run> tasks = id.positions(array.orElse(null));
+          if (id.isWholeJob() && array.isPresent() || id.first() != id.last()) {
+            throw ApiException.badRequest(
+                idText + " refers to more than one task",
+                "specify one array task, such as " + id.job() + "." + array.get().indexAt(0));
+          }
 
-              return findTask(id, idText)
-                  .thenCombine(
-                      lastCheckpointFailure(id),
-                      (job, lastFailure) ->
-                          new ActionRequest(
-                              action, id, idText, tasks, shouldWait, job, lastFailure, startNanos))
-                  .thenCompose(this::execute);
-            })
+          return findTask(id, idText)
+              .thenCombine(
+                  lastCheckpointFailure(id),
+                  (job, lastFailure) ->
+                      new ActionRequest(
+                          action, id, idText, tasks, shouldWait, job, lastFailure, startNanos))
+              .thenCompose(this::execute);
+        })
         .thenApply(ApiResponse::ok);
   }
 
@@ -144,27 +143,24 @@ final class FreezeApi {
   private CompletableFuture<MigrateResult> sendAndAwait(
       BooksCommand command, ActionRequest request, ResultWaiter waiter) {
     return send(command)
-        .thenCompose(
-            reply -> {
-              if (reply instanceof BooksReply.Refused refusal) {
-                throw ApiException.of(refusal);
-              }
-              return request.shouldWait()
-                  ? waiter.await(request)
-                  : CompletableFuture.completedFuture(
-                      result(request, request.initialJob(), "was asked to " + request.action()));
-            });
+        .thenCompose(reply -> {
+          if (reply instanceof BooksReply.Refused refusal) {
+            throw ApiException.of(refusal);
+          }
+          return request.shouldWait()
+              ? waiter.await(request)
+              : CompletableFuture.completedFuture(
+                  result(request, request.initialJob(), "was asked to " + request.action()));
+        });
   }
 
   private CompletableFuture<JobView> findTask(TaskSelection id, String idText) {
     return reader
         .find(id.job(), id.first())
-        .thenApply(
-            task ->
-                task.orElseThrow(
-                    () ->
-                        ApiException.notFound(
-                            "no such job: " + idText, "run 'mosps' to list running tasks")));
+        .thenApply(task ->
+            task.orElseThrow(() ->
+                ApiException.notFound(
+                    "no such job: " + idText, "run 'mosps' to list running tasks")));
   }
 
   private CompletableFuture<JobView> awaitState(
@@ -205,22 +201,21 @@ final class FreezeApi {
                     || isDone.test(current.job())
                     || current.failure().isPresent(),
             System.nanoTime() + CHECKPOINT_TIMEOUT.toNanos())
-        .thenCompose(
-            progress -> {
-              if (progress.failure().isEmpty()
-                  || isFinished(progress.job())
-                  || isDone.test(progress.job())) {
-                return CompletableFuture.completedFuture(progress.job());
-              }
-              ApiException refusal =
-                  ApiException.refused(
-                      request.idText()
-                          + " cannot be checkpointed and keeps running: "
-                          + progress.failure().get(),
-                      "run 'mosq why " + request.idText() + "' for details");
-              return undo.get()
-                  .thenCompose(ignored -> CompletableFuture.<JobView>failedFuture(refusal));
-            });
+        .thenCompose(progress -> {
+          if (progress.failure().isEmpty()
+              || isFinished(progress.job())
+              || isDone.test(progress.job())) {
+            return CompletableFuture.completedFuture(progress.job());
+          }
+          ApiException refusal =
+              ApiException.refused(
+                  request.idText()
+                      + " cannot be checkpointed and keeps running: "
+                      + progress.failure().get(),
+                  "run 'mosq why " + request.idText() + "' for details");
+          return undo.get()
+              .thenCompose(ignored -> CompletableFuture.<JobView>failedFuture(refusal));
+        });
   }
 
   private CompletableFuture<BooksReply> send(BooksCommand command) {
@@ -252,28 +247,27 @@ final class FreezeApi {
                 isFrozen(job)
                     && (wasFrozen || job.host() != null || request.isNew(job.checkpoint())),
             () -> send(new BooksCommand.Thaw(request.id().job().number(), request.tasks())))
-        .thenApply(
-            job -> {
-              if (isFinished(job)) {
-                throw alreadyFinished(request, job);
-              }
-              if (!isFrozen(job)) {
-                throw notSettled(
-                    request,
-                    describeDelay(job),
-                    "the job will be frozen once it is checkpointed; run 'migrate "
-                        + request.idText()
-                        + " continue' to cancel the request");
-              }
-              return job.host() == null
-                  ? checkpointResult(request, job, "was frozen")
-                  : result(
-                      request,
-                      job,
-                      "is suspended on "
-                          + job.host()
-                          + ": it cannot be checkpointed, so it keeps its slot and memory");
-            });
+        .thenApply(job -> {
+          if (isFinished(job)) {
+            throw alreadyFinished(request, job);
+          }
+          if (!isFrozen(job)) {
+            throw notSettled(
+                request,
+                describeDelay(job),
+                "the job will be frozen once it is checkpointed; run 'migrate "
+                    + request.idText()
+                    + " continue' to cancel the request");
+          }
+          return job.host() == null
+              ? checkpointResult(request, job, "was frozen")
+              : result(
+                  request,
+                  job,
+                  "is suspended on "
+                      + job.host()
+                      + ": it cannot be checkpointed, so it keeps its slot and memory");
+        });
   }
 
   private CompletableFuture<MigrateResult> awaitNewCheckpoint(ActionRequest request) {
@@ -281,48 +275,46 @@ final class FreezeApi {
             request,
             job -> request.isNew(job.checkpoint()),
             () -> CompletableFuture.completedFuture(null))
-        .thenApply(
-            job -> {
-              if (isFinished(job)) {
-                throw alreadyFinished(request, job);
-              }
-              if (!request.isNew(job.checkpoint())) {
-                throw notSettled(
-                    request,
-                    describeDelay(job),
-                    "the request stays in effect; run 'mosq show " + request.idText() + "' later");
-              }
-              return checkpointResult(request, job, "was checkpointed");
-            });
+        .thenApply(job -> {
+          if (isFinished(job)) {
+            throw alreadyFinished(request, job);
+          }
+          if (!request.isNew(job.checkpoint())) {
+            throw notSettled(
+                request,
+                describeDelay(job),
+                "the request stays in effect; run 'mosq show " + request.idText() + "' later");
+          }
+          return checkpointResult(request, job, "was checkpointed");
+        });
   }
 
   private CompletableFuture<MigrateResult> awaitResumed(ActionRequest request) {
     return awaitState(request, START_TIMEOUT, job -> "running".equals(job.state()))
         .thenCompose(_ -> awaitState(request, CHECKPOINT_TIMEOUT, job -> !isRestoring(job)))
-        .thenApply(
-            job -> {
-              if (isFinished(job)) {
-                // The task was resumed and finished almost immediately.
-                return result(
-                    request, job, "resumed and has already finished (state: " + job.state() + ")");
-              }
-              if (isRestoring(job)) {
-                return result(request, job, "is being restored on " + job.host());
-              }
-              boolean isRunning = "running".equals(job.state());
-              return result(
-                  request,
-                  job,
-                  isRunning
-                      ? String.format(
-                          Locale.ROOT,
-                          "resumed on %s after %.0f ms",
-                          job.host(),
-                          request.elapsedMillis())
-                      : "will resume as soon as a suitable node has capacity",
-                  isRunning ? request.elapsedMillis() / 1000 : null,
-                  null);
-            });
+        .thenApply(job -> {
+          if (isFinished(job)) {
+            // The task was resumed and finished almost immediately.
+            return result(
+                request, job, "resumed and has already finished (state: " + job.state() + ")");
+          }
+          if (isRestoring(job)) {
+            return result(request, job, "is being restored on " + job.host());
+          }
+          boolean isRunning = "running".equals(job.state());
+          return result(
+              request,
+              job,
+              isRunning
+                  ? String.format(
+                      Locale.ROOT,
+                      "resumed on %s after %.0f ms",
+                      job.host(),
+                      request.elapsedMillis())
+                  : "will resume as soon as a suitable node has capacity",
+              isRunning ? request.elapsedMillis() / 1000 : null,
+              null);
+        });
   }
 
   private static MigrateResult checkpointResult(

@@ -116,19 +116,18 @@ public final class HistoryTotalsApi {
   private CompletableFuture<Page<SumView>> fetchRemotePage(NodeName home, ApiRequest request) {
     return peerGateways
         .call(home, request, Duration.ZERO)
-        .thenApply(
-            response -> {
-              if (response.status() != 200) {
-                throw ApiException.unavailable(
-                    "node " + home + " cannot summarize its job history", null);
-              }
-              try {
-                return Json.MAPPER.readValue(response.body(), PAGE_TYPE);
-              } catch (IOException e) {
-                throw new IllegalStateException(
-                    "cannot parse the history summary from another node", e);
-              }
-            });
+        .thenApply(response -> {
+          if (response.status() != 200) {
+            throw ApiException.unavailable(
+                "node " + home + " cannot summarize its job history", null);
+          }
+          try {
+            return Json.MAPPER.readValue(response.body(), PAGE_TYPE);
+          } catch (IOException e) {
+            throw new IllegalStateException(
+                "cannot parse the history summary from another node", e);
+          }
+        });
   }
 
   private static CompletableFuture<Totals> addAllPages(
@@ -137,13 +136,12 @@ public final class HistoryTotalsApi {
       Totals totals) {
     return pageFetcher
         .apply(cursor)
-        .thenCompose(
-            page -> {
-              page.items().forEach(totals::add);
-              return page.next() == null
-                  ? CompletableFuture.completedFuture(totals)
-                  : addAllPages(pageFetcher, page.next(), totals);
-            });
+        .thenCompose(page -> {
+          page.items().forEach(totals::add);
+          return page.next() == null
+              ? CompletableFuture.completedFuture(totals)
+              : addAllPages(pageFetcher, page.next(), totals);
+        });
   }
 
   private static Page<SumView> merge(List<HomeResult> results) {

@@ -262,21 +262,13 @@ public final class JobControlApi {
             ? CompletableFuture.completedFuture(null)
             : jobs.requireJob(id).thenCompose(task -> steps.warning(task, body.step()));
     return stepWarning
-        .thenCompose(
-            _ ->
-                execute(
-                    id,
-                    (job, tasks) ->
-                        new BooksCommand.Signal(
-                            job,
-                            tasks,
-                            signal,
-                            requestId,
-                            filter,
-                            target,
-                            body.step(),
-                            cancelledBy),
-                    (count, job) -> ControlReplies.signalled(count, signal)))
+        .thenCompose(_ ->
+            execute(
+                id,
+                (job, tasks) ->
+                    new BooksCommand.Signal(
+                        job, tasks, signal, requestId, filter, target, body.step(), cancelledBy),
+                (count, job) -> ControlReplies.signalled(count, signal)))
         .thenCombine(stepWarning, ControlReplies::withWarning)
         .thenCombine(
             olderHosts.warning(id, target, body.step(), filter), ControlReplies::withWarning);
@@ -309,28 +301,21 @@ public final class JobControlApi {
             ? CompletableFuture.completedFuture(null)
             : jobs.requireJob(new TaskSelection(id.job(), ProcessId.SINGLE, ProcessId.SINGLE))
                 .thenApply(job -> job.array() == null ? null : ArraySpec.parse(job.array()));
-    return array.thenCompose(
-        indices -> {
-          List<Run> tasks = id.positions(indices);
-          // A range may begin with an index that the array does not have.
-          int first = tasks == null ? ProcessId.SINGLE : indices.indexAt(tasks.getFirst().from());
-          return queries
-              .askHome(command.apply(id.job().number(), tasks))
-              .thenApply(ControlReplies::changedTasks)
-              .thenCompose(
-                  count ->
-                      reader
-                          .find(id.job(), first)
-                          .thenApply(
-                              view ->
-                                  ApiResponse.ok(
-                                      view.<Object>map(
-                                              job ->
-                                                  ControlReplies.body(
-                                                      job, count, message.apply(count, job)))
-                                          .orElse(
-                                              Map.of(
-                                                  "id", id.job().toString(), "changed", count)))));
-        });
+    return array.thenCompose(indices -> {
+      List<Run> tasks = id.positions(indices);
+      // A range may begin with an index that the array does not have.
+      int first = tasks == null ? ProcessId.SINGLE : indices.indexAt(tasks.getFirst().from());
+      return queries
+          .askHome(command.apply(id.job().number(), tasks))
+          .thenApply(ControlReplies::changedTasks)
+          .thenCompose(count ->
+              reader
+                  .find(id.job(), first)
+                  .thenApply(view ->
+                      ApiResponse.ok(
+                          view.<Object>map(
+                                  job -> ControlReplies.body(job, count, message.apply(count, job)))
+                              .orElse(Map.of("id", id.job().toString(), "changed", count)))));
+    });
   }
 }

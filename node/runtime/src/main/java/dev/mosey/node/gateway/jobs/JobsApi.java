@@ -301,10 +301,8 @@ public final class JobsApi {
     if (request.text("ids").isPresent()) {
       return clusterQueries
           .findByIds(request, this::findById)
-          .thenCompose(
-              page ->
-                  hostFallback.complete(
-                      page, List.of(request.text("ids").orElseThrow().split(","))));
+          .thenCompose(page ->
+              hostFallback.complete(page, List.of(request.text("ids").orElseThrow().split(","))));
     }
     HomeQuery query = JobQueries.parse(request);
     boolean historyOnly = request.flag("history");
@@ -340,15 +338,12 @@ public final class JobsApi {
           .thenApply(ApiResponse::ok);
     }
     return (clusterQueries.isHome() ? reader.findNewest() : clusterQueries.findNewestJob(user))
-        .thenApply(
-            job ->
-                ApiResponse.ok(
-                    job.orElseThrow(
-                        () ->
-                            ApiException.notFound(
-                                "cannot find the last job: no job has been submitted on this node"
-                                    + " yet",
-                                "run 'mosq listall' to see the jobs of all nodes"))));
+        .thenApply(job ->
+            ApiResponse.ok(
+                job.orElseThrow(() ->
+                    ApiException.notFound(
+                        "cannot find the last job: no job has been submitted on this node" + " yet",
+                        "run 'mosq listall' to see the jobs of all nodes"))));
   }
 
   private CompletableFuture<ApiResponse> show(TaskSelection id) {
@@ -371,17 +366,16 @@ public final class JobsApi {
   private CompletableFuture<ApiResponse> listTaskRanges(ApiRequest request, TaskSelection id) {
     int after = (int) request.number("after", 0, 0, Integer.MAX_VALUE);
     return requireJob(new TaskSelection(id.job(), ProcessId.SINGLE, ProcessId.SINGLE))
-        .thenCompose(
-            job -> {
-              if (job.array() == null) {
-                throw ApiException.badRequest(
-                    job.id() + " is not a job array", "request the job itself: " + job.id());
-              }
-              ArraySpec array = ArraySpec.parse(job.array());
-              return reader
-                  .tasksByState(job)
-                  .thenApply(tasks -> ApiResponse.ok(TaskRange.page(array, tasks, after)));
-            });
+        .thenCompose(job -> {
+          if (job.array() == null) {
+            throw ApiException.badRequest(
+                job.id() + " is not a job array", "request the job itself: " + job.id());
+          }
+          ArraySpec array = ArraySpec.parse(job.array());
+          return reader
+              .tasksByState(job)
+              .thenApply(tasks -> ApiResponse.ok(TaskRange.page(array, tasks, after)));
+        });
   }
 
   private static ApiException noSuchJob(TaskSelection id) {
@@ -408,13 +402,12 @@ public final class JobsApi {
 
   private CompletableFuture<WaitStatus> readWaitStatus(TaskSelection id) {
     return requireJob(id)
-        .thenCompose(
-            job ->
-                isFinished(job.state())
-                    ? reader
-                        .hasPendingDetails(id.job(), id.first())
-                        .thenCompose(hasPendingDetails -> refreshWaitStatus(id, !hasPendingDetails))
-                    : CompletableFuture.completedFuture(new WaitStatus(job, false)));
+        .thenCompose(job ->
+            isFinished(job.state())
+                ? reader
+                    .hasPendingDetails(id.job(), id.first())
+                    .thenCompose(hasPendingDetails -> refreshWaitStatus(id, !hasPendingDetails))
+                : CompletableFuture.completedFuture(new WaitStatus(job, false)));
   }
 
   /** Reads the job again, because the outcome of copying its output is known only now. */

@@ -106,11 +106,10 @@ record MatchingFiles(Users users, String user, Path directory, List<String> patt
   private boolean mayContainMatch(Path subdirectory) {
     return matches(subdirectory)
         || patterns.stream()
-            .anyMatch(
-                pattern ->
-                    pattern.contains("**")
-                        || pattern.chars().filter(character -> character == '/').count()
-                            >= subdirectory.getNameCount());
+            .anyMatch(pattern ->
+                pattern.contains("**")
+                    || pattern.chars().filter(character -> character == '/').count()
+                        >= subdirectory.getNameCount());
   }
 
   private static PathMatcher matcher(String pattern) {

@@ -131,10 +131,9 @@ public final class MigrateApi {
       // The lookup has a short timeout, so a home that has just died does not cost the long one.
       return clusterQueries
           .find(id.job().home(), idText, request.user())
-          .thenCompose(
-              job ->
-                  clusterQueries.forward(
-                      id.job().home(), request, MOVE_TIMEOUT.plus(SETTLE_TIMEOUT.multipliedBy(2))));
+          .thenCompose(job ->
+              clusterQueries.forward(
+                  id.job().home(), request, MOVE_TIMEOUT.plus(SETTLE_TIMEOUT.multipliedBy(2))));
     }
     if (FreezeApi.ACTIONS.contains(migrateRequest.target())) {
       return freezeApi.execute(
@@ -149,11 +148,10 @@ public final class MigrateApi {
                     || !NOT_SETTLED.equals(
                         Json.parse(attempt.response().body(), Problem.class).code()),
             System.nanoTime() + SETTLE_TIMEOUT.toNanos())
-        .thenCompose(
-            attempt ->
-                attempt.response().status() >= 400
-                    ? CompletableFuture.completedFuture(attempt.response())
-                    : awaitArrival(id, idText, attempt));
+        .thenCompose(attempt ->
+            attempt.response().status() >= 400
+                ? CompletableFuture.completedFuture(attempt.response())
+                : awaitArrival(id, idText, attempt));
   }
 
   /**
@@ -170,18 +168,17 @@ public final class MigrateApi {
                 !"waiting".equals(job.state())
                     && (!"running".equals(job.state())
                         || job.incarnation() > attempt.incarnation()))
-        .thenApply(
-            job -> {
-              String reason = failureReason(job, attempt);
-              boolean hasFailed = reason != null && !targetName.equals(job.host());
-              return hasFailed
-                  ? ApiResponse.of(
-                      ApiException.refused(
-                              idText + " did not migrate: " + reason,
-                              "run 'mosq why " + idText + "' for details")
-                          .problem())
-                  : attempt.response();
-            });
+        .thenApply(job -> {
+          String reason = failureReason(job, attempt);
+          boolean hasFailed = reason != null && !targetName.equals(job.host());
+          return hasFailed
+              ? ApiResponse.of(
+                  ApiException.refused(
+                          idText + " did not migrate: " + reason,
+                          "run 'mosq why " + idText + "' for details")
+                      .problem())
+              : attempt.response();
+        });
   }
 
   /** A task that has been placed again keeps the reason only in its list of attempts. */
@@ -200,35 +197,34 @@ public final class MigrateApi {
   private CompletableFuture<Attempt> tryMigrate(
       ApiRequest request, TaskSelection id, String idText) {
     return awaitSettled(id, idText, job -> !mayStartSoon(job, clock.instant()))
-        .thenCompose(
-            job -> {
-              if (!"running".equals(job.state())) {
-                throw new ApiException(
-                    CONFLICT,
-                    "not_running",
-                    "cannot migrate " + idText + ": it is " + job.state() + ", not running",
-                    "frozen".equals(job.state())
-                        ? "run 'migrate " + idText + " continue' to resume it"
-                        : IN_TRANSIT_STATES.contains(job.state())
-                            ? "try again once it runs"
-                            : "only running tasks can migrate");
-              }
-              if ("never".equals(job.move())) {
-                throw migrationDisabled(idText, job);
-              }
-              if (job.host() == null) {
-                throw new ApiException(
-                    CONFLICT,
-                    "not_running",
-                    "cannot migrate " + idText + ": it is an array",
-                    "name one of its tasks, or migrate them all with 'migrate -j'");
-              }
-              String lostWork = "restart".equals(job.move()) ? describeLostWork(job) : null;
-              return sendToHost(request, idText, NodeName.of(job.host()))
-                  .thenApply(
-                      response -> lostWork == null ? response : withRestartNote(response, lostWork))
-                  .thenApply(response -> new Attempt(response, job.incarnation()));
-            })
+        .thenCompose(job -> {
+          if (!"running".equals(job.state())) {
+            throw new ApiException(
+                CONFLICT,
+                "not_running",
+                "cannot migrate " + idText + ": it is " + job.state() + ", not running",
+                "frozen".equals(job.state())
+                    ? "run 'migrate " + idText + " continue' to resume it"
+                    : IN_TRANSIT_STATES.contains(job.state())
+                        ? "try again once it runs"
+                        : "only running tasks can migrate");
+          }
+          if ("never".equals(job.move())) {
+            throw migrationDisabled(idText, job);
+          }
+          if (job.host() == null) {
+            throw new ApiException(
+                CONFLICT,
+                "not_running",
+                "cannot migrate " + idText + ": it is an array",
+                "name one of its tasks, or migrate them all with 'migrate -j'");
+          }
+          String lostWork = "restart".equals(job.move()) ? describeLostWork(job) : null;
+          return sendToHost(request, idText, NodeName.of(job.host()))
+              .thenApply(
+                  response -> lostWork == null ? response : withRestartNote(response, lostWork))
+              .thenApply(response -> new Attempt(response, job.incarnation()));
+        })
         .exceptionally(failure -> new Attempt(errorResponse(failure), 0));
   }
 
@@ -319,10 +315,8 @@ public final class MigrateApi {
         () ->
             reader
                 .find(id.job(), id.first())
-                .thenApply(
-                    task ->
-                        task.orElseThrow(
-                            () -> ApiException.notFound("no such job: " + idText, null))),
+                .thenApply(task ->
+                    task.orElseThrow(() -> ApiException.notFound("no such job: " + idText, null))),
         job -> !IN_TRANSIT_STATES.contains(job.state()) && condition.test(job),
         System.nanoTime() + SETTLE_TIMEOUT.toNanos());
   }

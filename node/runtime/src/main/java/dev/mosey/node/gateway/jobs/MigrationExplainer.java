@@ -88,16 +88,15 @@ final class MigrationExplainer {
       return CompletableFuture.completedFuture(job);
     }
     return fetchLedgers(job.moves().stream().map(MoveView::from), job.id())
-        .thenApply(
-            entries -> {
-              ObjectNode json = Json.MAPPER.valueToTree(job);
-              List<MoveView> matches = TaskExplainer.matchToLedger(job.moves(), entries);
-              for (int i = 0; i < matches.size(); i++) {
-                ((ObjectNode) json.get("moves").get(i))
-                    .put("pause_seconds", matches.get(i).pauseSeconds());
-              }
-              return Json.MAPPER.convertValue(json, JobView.class);
-            })
+        .thenApply(entries -> {
+          ObjectNode json = Json.MAPPER.valueToTree(job);
+          List<MoveView> matches = TaskExplainer.matchToLedger(job.moves(), entries);
+          for (int i = 0; i < matches.size(); i++) {
+            ((ObjectNode) json.get("moves").get(i))
+                .put("pause_seconds", matches.get(i).pauseSeconds());
+          }
+          return Json.MAPPER.convertValue(json, JobView.class);
+        })
         .exceptionally(failure -> job)
         .completeOnTimeout(job, LOOKUP_DELAY_MILLIS_MAX, TimeUnit.MILLISECONDS);
   }
@@ -144,15 +143,11 @@ final class MigrationExplainer {
   }
 
   private CompletableFuture<StayResponse> localStayReason(ProcessId id) {
-    return queries.queryScheduler(
-        view ->
-            new StayResponse(
-                view.stayDecision(id).map(MigrationExplainer::toView).orElse(null),
-                view.missingInstructions(id),
-                view.guest(id)
-                    .map(GuestView::writeRate)
-                    .map(WriteRate::changingBytes)
-                    .orElse(null)));
+    return queries.queryScheduler(view ->
+        new StayResponse(
+            view.stayDecision(id).map(MigrationExplainer::toView).orElse(null),
+            view.missingInstructions(id),
+            view.guest(id).map(GuestView::writeRate).map(WriteRate::changingBytes).orElse(null)));
   }
 
   private static Stays toView(Stay stay) {

@@ -58,15 +58,14 @@ record OlderHostSignals(
     boolean needsSlurm = target == SignalTarget.STEPS && step == null;
     return listing
         .apply(PLACED_TASKS)
-        .thenApply(
-            page ->
-                page.items().stream()
-                    .filter(task -> isSelected(id, task) && (!needsSlurm || task.slurm() != null))
-                    .map(JobView::host)
-                    .filter(olderNodes::contains)
-                    .distinct()
-                    .sorted()
-                    .collect(Collectors.joining(", ")))
+        .thenApply(page ->
+            page.items().stream()
+                .filter(task -> isSelected(id, task) && (!needsSlurm || task.slurm() != null))
+                .map(JobView::host)
+                .filter(olderNodes::contains)
+                .distinct()
+                .sorted()
+                .collect(Collectors.joining(", ")))
         .thenApply(hosts -> hosts.isEmpty() ? null : describe(hosts, target));
   }
 

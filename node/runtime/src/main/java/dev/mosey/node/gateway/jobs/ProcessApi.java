@@ -352,13 +352,11 @@ public final class ProcessApi {
     }
     return reader
         .find(id.job(), id.first())
-        .thenCompose(
-            job ->
-                handler.apply(
-                    job.orElseThrow(
-                        () ->
-                            ApiException.notFound(
-                                "no such job: " + idText, "run 'mosq listall' to see job IDs"))));
+        .thenCompose(job ->
+            handler.apply(
+                job.orElseThrow(() ->
+                    ApiException.notFound(
+                        "no such job: " + idText, "run 'mosq listall' to see job IDs"))));
   }
 
   /** Forwards the request to the task's current or last host. */
@@ -424,11 +422,10 @@ public final class ProcessApi {
       return ApiResponse.ok(
           files
               .readChunk(name, offset, maxBytes)
-              .orElseThrow(
-                  () ->
-                      ApiException.notFound(
-                          "the job has no output file '" + name + "'",
-                          "only files that match the job's --out patterns are available")));
+              .orElseThrow(() ->
+                  ApiException.notFound(
+                      "the job has no output file '" + name + "'",
+                      "only files that match the job's --out patterns are available")));
     }
     List<MatchingFiles.FileEntry> entries = files.modifiedSince(since);
     int omittedCount = entries.size() - FILES_MAX;

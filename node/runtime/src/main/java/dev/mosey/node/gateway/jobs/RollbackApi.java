@@ -59,16 +59,15 @@ public final class RollbackApi {
         ApiRequest.post("/" + (isStaged ? STAGING_ROUTE : ROUTE)).withBody(Json.bytes(resumption));
     return CompletableFuture.completedFuture(home)
         .thenCompose(node -> clusterQueries.forward(node, request, TIMEOUT))
-        .thenApply(
-            response -> {
-              if (isStaged && response.status() == 404) {
-                return Resumption.Answer.UNSUPPORTED;
-              }
-              if (response.status() != 200) {
-                throw new IllegalStateException("the rollback request to node " + home + " failed");
-              }
-              return Json.parse(response.body(), Resumption.Answer.class);
-            });
+        .thenApply(response -> {
+          if (isStaged && response.status() == 404) {
+            return Resumption.Answer.UNSUPPORTED;
+          }
+          if (response.status() != 200) {
+            throw new IllegalStateException("the rollback request to node " + home + " failed");
+          }
+          return Json.parse(response.body(), Resumption.Answer.class);
+        });
   }
 
   private CompletableFuture<Resumption.Answer> rollBackLocally(Resumption resumption) {

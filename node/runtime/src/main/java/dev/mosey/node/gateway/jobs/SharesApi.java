@@ -48,14 +48,13 @@ public final class SharesApi {
   private CompletableFuture<ApiResponse> listLocalPage(ApiRequest request) {
     String after = request.text("after").orElse("");
     return localShares()
-        .thenApply(
-            shares ->
-                ApiResponse.ok(
-                    shares.stream()
-                        .filter(share -> share.user().compareTo(after) > 0)
-                        .sorted(Comparator.comparing(ShareView::user))
-                        .limit(PAGE_SIZE)
-                        .toList()));
+        .thenApply(shares ->
+            ApiResponse.ok(
+                shares.stream()
+                    .filter(share -> share.user().compareTo(after) > 0)
+                    .sorted(Comparator.comparing(ShareView::user))
+                    .limit(PAGE_SIZE)
+                    .toList()));
   }
 
   private CompletableFuture<ApiResponse> listShares(ApiRequest request) {
@@ -67,10 +66,9 @@ public final class SharesApi {
             ShareView[].class,
             PAGE_SIZE,
             ShareView::user)
-        .thenApply(
-            page ->
-                ApiResponse.ok(
-                    new Page<>(mergeByUser(page.items()), null, page.incomplete(), page.notes())));
+        .thenApply(page ->
+            ApiResponse.ok(
+                new Page<>(mergeByUser(page.items()), null, page.incomplete(), page.notes())));
   }
 
   /** Merges the rows of all homes into one row per user, highest usage first. */

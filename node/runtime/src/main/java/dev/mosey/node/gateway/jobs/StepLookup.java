@@ -37,11 +37,10 @@ record StepLookup(ClusterQueries clusterQueries) {
     ApiRequest request = ApiRequest.get("/local/steps/" + task.id() + "/" + step);
     return CompletableFuture.completedFuture(NodeName.of(task.host()))
         .thenCompose(host -> clusterQueries.forward(host, request, Duration.ZERO))
-        .thenApply(
-            response ->
-                response.status() == 200 && !Json.parse(response.body(), Boolean.class)
-                    ? "job " + task.id() + " has no running step " + step
-                    : null)
+        .thenApply(response ->
+            response.status() == 200 && !Json.parse(response.body(), Boolean.class)
+                ? "job " + task.id() + " has no running step " + step
+                : null)
         .exceptionally(failure -> null);
   }
 

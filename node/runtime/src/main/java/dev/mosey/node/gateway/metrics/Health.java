@@ -64,16 +64,13 @@ public final class Health {
   /** Returns 200 if the node is ready and 503 otherwise. The future never fails. */
   public CompletableFuture<ApiResponse> ready() {
     return runChecks()
-        .thenApply(
-            findings ->
-                findings.stream()
-                    .filter(finding -> !finding.ready())
-                    .findFirst()
-                    .map(
-                        blocker ->
-                            ApiResponse.of(
-                                Problem.of(503, "not_ready", blocker.message(), blocker.hint())))
-                    .orElse(ApiResponse.ok(Map.of("status", "ready", "node", sources.self()))));
+        .thenApply(findings ->
+            findings.stream()
+                .filter(finding -> !finding.ready())
+                .findFirst()
+                .map(blocker ->
+                    ApiResponse.of(Problem.of(503, "not_ready", blocker.message(), blocker.hint())))
+                .orElse(ApiResponse.ok(Map.of("status", "ready", "node", sources.self()))));
   }
 
   /**
@@ -82,15 +79,14 @@ public final class Health {
    */
   public CompletableFuture<ApiResponse> health() {
     return runChecks()
-        .thenApply(
-            findings -> {
-              boolean ready = findings.stream().allMatch(Finding::ready);
-              Map<String, Object> body = new LinkedHashMap<>();
-              body.put("status", findings.isEmpty() ? "ok" : ready ? "degraded" : "not_ready");
-              body.put("node", sources.self());
-              body.put("problems", findings);
-              return new ApiResponse(ready ? 200 : 503, Json.bytes(body));
-            });
+        .thenApply(findings -> {
+          boolean ready = findings.stream().allMatch(Finding::ready);
+          Map<String, Object> body = new LinkedHashMap<>();
+          body.put("status", findings.isEmpty() ? "ok" : ready ? "degraded" : "not_ready");
+          body.put("node", sources.self());
+          body.put("problems", findings);
+          return new ApiResponse(ready ? 200 : 503, Json.bytes(body));
+        });
   }
 
   private CompletableFuture<List<Finding>> runChecks() {
@@ -99,12 +95,11 @@ public final class Health {
     return sources
         .homeStatus()
         .get()
-        .handle(
-            (homeStatus, failure) -> {
-              checkJobRecords(findings, failure == null ? homeStatus : null);
-              checkEnvironment(findings);
-              return findings;
-            });
+        .handle((homeStatus, failure) -> {
+          checkJobRecords(findings, failure == null ? homeStatus : null);
+          checkEnvironment(findings);
+          return findings;
+        });
   }
 
   private void checkMembership(List<Finding> findings) {

@@ -55,11 +55,9 @@ public final class Metrics {
     values.put("mosey_members", (double) cluster.members().size());
     values.put("mosey_members_unreachable", (double) cluster.unreachable().size());
     api.requestCounts()
-        .forEach(
-            (route, count) ->
-                values.put(
-                    PrometheusText.withLabel("mosey_requests_total", "entry", route),
-                    (double) count));
+        .forEach((route, count) ->
+            values.put(
+                PrometheusText.withLabel("mosey_requests_total", "entry", route), (double) count));
     values.putAll(extraMetrics.get());
     values.putAll(requestTimer.samples());
     values.putAll(JvmMetrics.sample());
@@ -82,13 +80,12 @@ public final class Metrics {
   private CompletableFuture<Map<String, Double>> healthMetrics() {
     return homeStatus
         .get()
-        .thenApply(
-            status ->
-                Map.of(
-                    "mosey_books_open",
-                    status.open() ? 1.0 : 0.0,
-                    "mosey_home_pending_requests",
-                    (double) status.pending()))
+        .thenApply(status ->
+            Map.of(
+                "mosey_books_open",
+                status.open() ? 1.0 : 0.0,
+                "mosey_home_pending_requests",
+                (double) status.pending()))
         .exceptionally(failure -> Map.of("mosey_books_open", 0.0))
         .thenCombine(
             health.ready(),

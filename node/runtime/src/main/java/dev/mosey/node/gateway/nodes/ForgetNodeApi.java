@@ -95,20 +95,19 @@ public final class ForgetNodeApi {
           .thenApply(unchangedNodes -> replacementResponse(node, unchangedNodes));
     }
     return broadcast(request, Action.FORGET, node)
-        .thenApply(
-            failedNodes ->
-                ApiResponse.ok(
-                    Map.of(
-                        "node",
-                        node,
-                        "message",
-                        failedNodes.isEmpty()
-                            ? node + " is forgotten; the tasks that ran there are treated as lost"
-                            : node
-                                + " is forgotten, but these nodes were not notified: "
-                                + String.join(", ", failedNodes),
-                        "left",
-                        List.of())));
+        .thenApply(failedNodes ->
+            ApiResponse.ok(
+                Map.of(
+                    "node",
+                    node,
+                    "message",
+                    failedNodes.isEmpty()
+                        ? node + " is forgotten; the tasks that ran there are treated as lost"
+                        : node
+                            + " is forgotten, but these nodes were not notified: "
+                            + String.join(", ", failedNodes),
+                    "left",
+                    List.of())));
   }
 
   /**
@@ -154,11 +153,8 @@ public final class ForgetNodeApi {
                 ? applyLocally(action, node.value())
                 : clusterQueries.forward(member.name(), peerRequest, Duration.ZERO);
         results.add(
-            responseFuture.handle(
-                (response, failure) ->
-                    isAcknowledged(member.name(), response, failure)
-                        ? null
-                        : member.name().value()));
+            responseFuture.handle((response, failure) ->
+                isAcknowledged(member.name(), response, failure) ? null : member.name().value()));
       }
     }
     return ClusterQueries.allOf(results)
@@ -185,13 +181,10 @@ public final class ForgetNodeApi {
     return queries
         .<ProcessHost.Command, Optional<CompletableFuture<Void>>>ask(
             queries.actors().host(), replyTo -> new ProcessHost.SupersedeBooks(books, replyTo))
-        .thenCompose(
-            write ->
-                write.isEmpty()
-                    ? CompletableFuture.completedFuture(NO_CHANGE)
-                    : queries
-                        .awaitSaved(self, write.get())
-                        .thenApply(_ -> ApiResponse.ok(Map.of())));
+        .thenCompose(write ->
+            write.isEmpty()
+                ? CompletableFuture.completedFuture(NO_CHANGE)
+                : queries.awaitSaved(self, write.get()).thenApply(_ -> ApiResponse.ok(Map.of())));
   }
 
   /**

@@ -135,13 +135,12 @@ public final class LinksApi {
   private CompletableFuture<ApiResponse> listLocalPage(ApiRequest request) {
     String after = request.text("after").orElse("");
     return localLinks()
-        .thenApply(
-            links ->
-                links.stream()
-                    .filter(link -> link.to().compareTo(after) > 0)
-                    .sorted(Comparator.comparing(LinkView::to))
-                    .limit(PAGE_SIZE)
-                    .toList())
+        .thenApply(links ->
+            links.stream()
+                .filter(link -> link.to().compareTo(after) > 0)
+                .sorted(Comparator.comparing(LinkView::to))
+                .limit(PAGE_SIZE)
+                .toList())
         .thenApply(ApiResponse::ok);
   }
 
@@ -291,13 +290,11 @@ public final class LinksApi {
         .thenAcceptAsync(
             links -> {
               Map<NodeName, Long> measuredAtMillis = new HashMap<>();
-              links.forEach(
-                  link -> {
-                    if (link.measuredAt() != null) {
-                      measuredAtMillis.put(
-                          NodeName.of(link.to()), link.measuredAt().toEpochMilli());
-                    }
-                  });
+              links.forEach(link -> {
+                if (link.measuredAt() != null) {
+                  measuredAtMillis.put(NodeName.of(link.to()), link.measuredAt().toEpochMilli());
+                }
+              });
               LinkRefresh.nextDue(
                       measuredAtMillis,
                       reachablePeers(),
@@ -306,10 +303,9 @@ public final class LinksApi {
                   .ifPresent(this::measureLink);
             },
             blockingExecutor)
-        .exceptionally(
-            e -> {
-              LOG.debug("event=link-not-measured", e);
-              return null;
-            });
+        .exceptionally(e -> {
+          LOG.debug("event=link-not-measured", e);
+          return null;
+        });
   }
 }

@@ -30,11 +30,10 @@ record LostWork(Map<String, Long> secondsByTask) {
   /** Asks the homes what would be lost if all tasks left the node now. */
   static CompletableFuture<LostWork> atRisk(Api api, NodeName node) {
     return api.handle(ApiRequest.get("/processes?limit=10000&node=" + node))
-        .thenApply(
-            response ->
-                response.status() == 200
-                    ? of(ClusterQueries.parseJobPage(response).items(), Instant.now())
-                    : NONE)
+        .thenApply(response ->
+            response.status() == 200
+                ? of(ClusterQueries.parseJobPage(response).items(), Instant.now())
+                : NONE)
         .completeOnTimeout(NONE, LOOKUP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 

@@ -184,9 +184,8 @@ public final class NodeActionsApi {
             : "is unblocked, but takes no tasks until its health command succeeds";
     return forgetNodeApi
         .trust(request)
-        .thenApply(
-            unnotifiedNodes ->
-                ActionResponse.of(self, state + describeUnnotified(unnotifiedNodes)));
+        .thenApply(unnotifiedNodes ->
+            ActionResponse.of(self, state + describeUnnotified(unnotifiedNodes)));
   }
 
   /** Returns how long tasks may take to leave this node, or null if the request does not say. */
@@ -221,24 +220,23 @@ public final class NodeActionsApi {
     }
     return CompletableFuture.supplyAsync(
             () -> daemon.restartValidator().apply(host), blockingExecutor)
-        .thenCompose(
-            problems -> {
-              List<ConfigProblems.Problem> errors =
-                  problems.map(ConfigProblems::errors).orElse(List.of());
-              if (!errors.isEmpty()) {
-                ConfigProblems.Problem firstError = errors.getFirst();
-                throw ApiException.refused(
-                    "not restarting "
-                        + self
-                        + " because it would fail to start: "
-                        + firstError.message(),
-                    firstError.hint());
-              }
-              return respondThenRun(
-                  () -> daemon.restart().accept(host),
-                  "is restarting; its running commands keep running",
-                  Map.of("checked", problems.isPresent()));
-            });
+        .thenCompose(problems -> {
+          List<ConfigProblems.Problem> errors =
+              problems.map(ConfigProblems::errors).orElse(List.of());
+          if (!errors.isEmpty()) {
+            ConfigProblems.Problem firstError = errors.getFirst();
+            throw ApiException.refused(
+                "not restarting "
+                    + self
+                    + " because it would fail to start: "
+                    + firstError.message(),
+                firstError.hint());
+          }
+          return respondThenRun(
+              () -> daemon.restart().accept(host),
+              "is restarting; its running commands keep running",
+              Map.of("checked", problems.isPresent()));
+        });
   }
 
   private CompletableFuture<ApiResponse> backup(String directory) {
@@ -306,11 +304,10 @@ public final class NodeActionsApi {
   /** Runs the rest of an action even if the mode cannot be saved, but then reports that failure. */
   private CompletableFuture<ApiResponse> respondAfter(
       CompletableFuture<Scheduler.ModeSet> change, Supplier<CompletableFuture<ApiResponse>> rest) {
-    return change.thenCompose(
-        mode ->
-            rest.get()
-                .thenCompose(
-                    response -> queries.awaitSaved(self, mode.saved()).thenApply(_ -> response)));
+    return change.thenCompose(mode ->
+        rest.get()
+            .thenCompose(
+                response -> queries.awaitSaved(self, mode.saved()).thenApply(_ -> response)));
   }
 
   private CompletableFuture<Scheduler.ModeSet> setMode(Mode mode, String reason) {

@@ -43,37 +43,33 @@ final class NodeEvacuation {
   CompletableFuture<ApiResponse> evacuate(
       String reason, Predicate<ProcessId> filter, Duration timeout) {
     return requestEvacuation(reason, filter, timeout)
-        .thenApply(
-            evacuation -> {
-              long movedCount =
-                  evacuation.result().outcomes().stream()
-                      .filter(move -> move.failure() == null)
-                      .count();
-              Scheduler.EvacuationResult guests = evacuation.result().guestsOnly(self);
-              int ownCount =
-                  evacuation.result().remainingTasks().size() - guests.remainingTasks().size();
-              return ActionResponse.of(
-                  self,
-                  "migrated "
-                      + formatTaskCount(movedCount)
-                      + " to other nodes"
-                      + describeRemaining(guests)
-                      + (ownCount == 0
-                          ? ""
-                          : "; it keeps " + formatTaskCount(ownCount) + " of its own")
-                      + evacuation.lostWork().describe(),
-                  List.copyOf(guests.remainingTasks().keySet()),
-                  evacuation.lostWork().responseFields());
-            });
+        .thenApply(evacuation -> {
+          long movedCount =
+              evacuation.result().outcomes().stream()
+                  .filter(move -> move.failure() == null)
+                  .count();
+          Scheduler.EvacuationResult guests = evacuation.result().guestsOnly(self);
+          int ownCount =
+              evacuation.result().remainingTasks().size() - guests.remainingTasks().size();
+          return ActionResponse.of(
+              self,
+              "migrated "
+                  + formatTaskCount(movedCount)
+                  + " to other nodes"
+                  + describeRemaining(guests)
+                  + (ownCount == 0 ? "" : "; it keeps " + formatTaskCount(ownCount) + " of its own")
+                  + evacuation.lostWork().describe(),
+              List.copyOf(guests.remainingTasks().keySet()),
+              evacuation.lostWork().responseFields());
+        });
   }
 
   private CompletableFuture<Evacuation> requestEvacuation(
       String reason, Predicate<ProcessId> filter, Duration timeout) {
     return LostWork.atRisk(localApi, self)
-        .thenCompose(
-            work ->
-                askScheduler(reason, filter, timeout)
-                    .thenApply(result -> new Evacuation(result, work.after(result))));
+        .thenCompose(work ->
+            askScheduler(reason, filter, timeout)
+                .thenApply(result -> new Evacuation(result, work.after(result))));
   }
 
   private CompletableFuture<Scheduler.EvacuationResult> askScheduler(
@@ -88,13 +84,12 @@ final class NodeEvacuation {
 
   CompletableFuture<ApiResponse> evacuateAndWait(Duration timeout, long deadline) {
     return requestEvacuation("drain", id -> true, timeout)
-        .thenCompose(
-            evacuation -> {
-              long countDeadline = System.nanoTime() + RUNNING_COUNT_LAG.toNanos();
-              return awaitRunningAtMost(evacuation.result().remainingTasks().size(), countDeadline)
-                  .thenCompose(_ -> awaitRunningAtMost(0, deadline))
-                  .thenApply(count -> drainResponse(count, evacuation));
-            });
+        .thenCompose(evacuation -> {
+          long countDeadline = System.nanoTime() + RUNNING_COUNT_LAG.toNanos();
+          return awaitRunningAtMost(evacuation.result().remainingTasks().size(), countDeadline)
+              .thenCompose(_ -> awaitRunningAtMost(0, deadline))
+              .thenApply(count -> drainResponse(count, evacuation));
+        });
   }
 
   private ApiResponse drainResponse(int running, Evacuation evacuation) {
@@ -149,10 +144,9 @@ final class NodeEvacuation {
         : "; "
             + String.join(", ", phrases)
             + evacuation.outcomes().stream()
-                .filter(
-                    outcome ->
-                        outcome.failure() != null
-                            && evacuation.remainingTasks().containsKey(outcome.id()))
+                .filter(outcome ->
+                    outcome.failure() != null
+                        && evacuation.remainingTasks().containsKey(outcome.id()))
                 .findFirst()
                 .map(outcome -> " (" + outcome.id() + ": " + outcome.failure() + ")")
                 .orElseGet(() -> describeObstacle(evacuation));
@@ -173,20 +167,19 @@ final class NodeEvacuation {
   private CompletableFuture<Integer> awaitRunningAtMost(int maxRunning, long deadline) {
     return queries
         .queryLoads(view -> view.reports().getFirst().running())
-        .thenCompose(
-            running -> {
-              if (running <= maxRunning || System.nanoTime() >= deadline) {
-                return CompletableFuture.completedFuture(running);
-              }
-              CompletableFuture<Void> pause = new CompletableFuture<>();
-              queries
-                  .system()
-                  .scheduler()
-                  .scheduleOnce(
-                      Duration.ofMillis(200),
-                      () -> pause.complete(null),
-                      queries.system().executionContext());
-              return pause.thenCompose(ignored -> awaitRunningAtMost(maxRunning, deadline));
-            });
+        .thenCompose(running -> {
+          if (running <= maxRunning || System.nanoTime() >= deadline) {
+            return CompletableFuture.completedFuture(running);
+          }
+          CompletableFuture<Void> pause = new CompletableFuture<>();
+          queries
+              .system()
+              .scheduler()
+              .scheduleOnce(
+                  Duration.ofMillis(200),
+                  () -> pause.complete(null),
+                  queries.system().executionContext());
+          return pause.thenCompose(ignored -> awaitRunningAtMost(maxRunning, deadline));
+        });
   }
 }

@@ -47,14 +47,13 @@ public final class NodeLogApi {
     }
     return clusterQueries
         .forward(node, request, Duration.ZERO)
-        .thenApply(
-            response -> {
-              if (response.status() == 404 || response.status() == 405) {
-                throw ApiException.refused(
-                    "node " + node + " runs an older version that does not serve its log",
-                    "upgrade the node, or read the log on that machine");
-              }
-              return response;
-            });
+        .thenApply(response -> {
+          if (response.status() == 404 || response.status() == 405) {
+            throw ApiException.refused(
+                "node " + node + " runs an older version that does not serve its log",
+                "upgrade the node, or read the log on that machine");
+          }
+          return response;
+        });
   }
 }

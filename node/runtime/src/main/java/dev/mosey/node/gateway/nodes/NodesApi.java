@@ -112,22 +112,20 @@ public final class NodesApi {
 
   private CompletableFuture<ApiResponse> listNodes(ApiRequest request) {
     return nodeViews(request)
-        .thenApply(
-            views ->
-                ApiResponse.ok(
-                    request.page(views, NodeView::name, clusterQueries.connectivityProblems())));
+        .thenApply(views ->
+            ApiResponse.ok(
+                request.page(views, NodeView::name, clusterQueries.connectivityProblems())));
   }
 
   private CompletableFuture<ApiResponse> showNode(ApiRequest request, NodeName name) {
     clusterQueries.node(name);
     return nodeViews(request)
-        .thenApply(
-            views ->
-                ApiResponse.ok(
-                    views.stream()
-                        .filter(view -> view.name().equals(name.value()))
-                        .findFirst()
-                        .orElseThrow()));
+        .thenApply(views ->
+            ApiResponse.ok(
+                views.stream()
+                    .filter(view -> view.name().equals(name.value()))
+                    .findFirst()
+                    .orElseThrow()));
   }
 
   private CompletableFuture<List<NodeView>> nodeViews(ApiRequest request) {
@@ -143,14 +141,13 @@ public final class NodesApi {
         .queryLoads(LoadSnapshot::of)
         .thenCombine(
             queries
-                .queryScheduler(
-                    view ->
-                        new LocalState(
-                            view.isMigrationDisabled(),
-                            view.isLocalMigrationDisabled(),
-                            view.migrationGainSummary(),
-                            view.marginFactor(),
-                            Map.of()))
+                .queryScheduler(view ->
+                    new LocalState(
+                        view.isMigrationDisabled(),
+                        view.isLocalMigrationDisabled(),
+                        view.migrationGainSummary(),
+                        view.marginFactor(),
+                        Map.of()))
                 .thenCombine(
                     queries.queryHome(HomeView::excludedHosts), LocalState::withExcludedHosts),
             (loads, localState) ->

@@ -71,14 +71,13 @@ public final class PartnersApi {
                 ADMINISTRATOR,
                 (request, captures) ->
                     read()
-                        .thenCompose(
-                            partners ->
-                                applyTunes(
-                                    tunesForUpdate(
-                                        partners,
-                                        captures.getFirst(),
-                                        request.parseBody(PartnerUpdate.class)),
-                                    request)))
+                        .thenCompose(partners ->
+                            applyTunes(
+                                tunesForUpdate(
+                                    partners,
+                                    captures.getFirst(),
+                                    request.parseBody(PartnerUpdate.class)),
+                                request)))
             .request(UPDATE_REQUEST)
             .response(Schema.published("partner-list")));
     api.add(
@@ -87,10 +86,8 @@ public final class PartnersApi {
                 ADMINISTRATOR,
                 (request, captures) ->
                     read()
-                        .thenCompose(
-                            partners ->
-                                applyTunes(
-                                    tunesForRemoval(partners, captures.getFirst()), request)))
+                        .thenCompose(partners ->
+                            applyTunes(tunesForRemoval(partners, captures.getFirst()), request)))
             .response(Schema.published("partner-list")));
   }
 
@@ -100,10 +97,8 @@ public final class PartnersApi {
 
   private CompletableFuture<ApiResponse> show(ApiRequest request) {
     return read()
-        .thenApply(
-            partners ->
-                ApiResponse.ok(
-                    request.page(toViews(partners), PartnerView::name, /* notes= */ null)));
+        .thenApply(partners ->
+            ApiResponse.ok(request.page(toViews(partners), PartnerView::name, /* notes= */ null)));
   }
 
   private List<PartnerView> toViews(Partners partners) {
@@ -210,16 +205,15 @@ public final class PartnersApi {
         .<LoadMonitor.Command, LoadMonitor.SetTunesResult>ask(
             queries.actors().loadMonitor(),
             replyTo -> new LoadMonitor.SetTunes(values, request.user(), replyTo))
-        .thenCompose(
-            reply -> {
-              if (!reply.errors().isEmpty()) {
-                throw ApiException.refused(
-                    reply.errors().values().stream().distinct().collect(Collectors.joining("; ")),
-                    "run 'setcl --help' for the syntax of node lists and rules");
-              }
-              return queries
-                  .awaitSaved(reply.tunes().by(), reply.saved())
-                  .thenCompose(_ -> show(request));
-            });
+        .thenCompose(reply -> {
+          if (!reply.errors().isEmpty()) {
+            throw ApiException.refused(
+                reply.errors().values().stream().distinct().collect(Collectors.joining("; ")),
+                "run 'setcl --help' for the syntax of node lists and rules");
+          }
+          return queries
+              .awaitSaved(reply.tunes().by(), reply.saved())
+              .thenCompose(_ -> show(request));
+        });
   }
 }

@@ -72,19 +72,18 @@ public final class TunesApi {
         .<LoadMonitor.Command, LoadMonitor.SetTunesResult>ask(
             queries.actors().loadMonitor(),
             replyTo -> new LoadMonitor.SetTunes(values, request.user(), replyTo))
-        .thenCompose(
-            reply -> {
-              if (!reply.errors().isEmpty()) {
-                throw ApiException.refused(
-                    reply.errors().entrySet().stream()
-                        .map(rejection -> rejection.getKey() + ": " + rejection.getValue())
-                        .collect(Collectors.joining("; ")),
-                    hint(reply.errors().keySet()));
-              }
-              return queries
-                  .awaitSaved(reply.tunes().by(), reply.saved())
-                  .thenCompose(_ -> show(request));
-            });
+        .thenCompose(reply -> {
+          if (!reply.errors().isEmpty()) {
+            throw ApiException.refused(
+                reply.errors().entrySet().stream()
+                    .map(rejection -> rejection.getKey() + ": " + rejection.getValue())
+                    .collect(Collectors.joining("; ")),
+                hint(reply.errors().keySet()));
+          }
+          return queries
+              .awaitSaved(reply.tunes().by(), reply.saved())
+              .thenCompose(_ -> show(request));
+        });
   }
 
   /** Suggests what the user may have meant by a rejected name that is not a tune. */

@@ -87,27 +87,25 @@ public final class WakeApi {
     }
     WakeTarget target =
         targetOf(name)
-            .orElseThrow(
-                () ->
-                    ApiException.refused(
-                        "cannot wake " + name + ": it has not offered Wake-on-LAN",
-                        "set mosd.power.wake-on-lan = on there, and restart its node"));
+            .orElseThrow(() ->
+                ApiException.refused(
+                    "cannot wake " + name + ": it has not offered Wake-on-LAN",
+                    "set mosd.power.wake-on-lan = on there, and restart its node"));
     return send(name)
-        .thenApply(
-            isSent -> {
-              if (!isSent) {
-                throw ApiException.refused(
-                    "cannot wake "
-                        + name
-                        + ": no reachable node is on its subnet ("
-                        + target.broadcast()
-                        + ")",
-                    "switch on a machine in that subnet");
-              }
-              return response(
-                  name,
-                  "sent a Wake-on-LAN packet to " + name + "; 'mosctl status' shows when it is up");
-            });
+        .thenApply(isSent -> {
+          if (!isSent) {
+            throw ApiException.refused(
+                "cannot wake "
+                    + name
+                    + ": no reachable node is on its subnet ("
+                    + target.broadcast()
+                    + ")",
+                "switch on a machine in that subnet");
+          }
+          return response(
+              name,
+              "sent a Wake-on-LAN packet to " + name + "; 'mosctl status' shows when it is up");
+        });
   }
 
   private static ApiResponse response(NodeName name, String message) {
@@ -125,16 +123,15 @@ public final class WakeApi {
       if (member.reachable() && !cluster.isSelf(member.name())) {
         isSent =
             isSent
-                .thenCompose(
-                    isDone ->
-                        isDone
-                            ? CompletableFuture.completedFuture(true)
-                            : cluster
-                                .forward(
-                                    member.name(),
-                                    ApiRequest.post("/local/wake/" + name),
-                                    Duration.ZERO)
-                                .thenApply(reply -> reply.status() == 200))
+                .thenCompose(isDone ->
+                    isDone
+                        ? CompletableFuture.completedFuture(true)
+                        : cluster
+                            .forward(
+                                member.name(),
+                                ApiRequest.post("/local/wake/" + name),
+                                Duration.ZERO)
+                            .thenApply(reply -> reply.status() == 200))
                 .exceptionally(failure -> false);
       }
     }
@@ -176,15 +173,12 @@ public final class WakeApi {
       queries
           .queryScheduler(
               view -> new Waiting(view.placement().blockedHeads(), sleepers(view.cluster())))
-          .thenAccept(
-              waiting ->
-                  decide(waiting)
-                      .forEach(
-                          name ->
-                              send(name)
-                                  .thenAccept(
-                                      isSent ->
-                                          LOG.info("event=waking node={} sent={}", name, isSent))));
+          .thenAccept(waiting ->
+              decide(waiting)
+                  .forEach(name ->
+                      send(name)
+                          .thenAccept(
+                              isSent -> LOG.info("event=waking node={} sent={}", name, isSent))));
     }
   }
 

@@ -92,11 +92,10 @@ public final class NumberAllocator {
         lastAssignment
             .thenComposeAsync(
                 previous -> takeOrReserve(count, RESERVATION_ATTEMPTS), blockingExecutor)
-            .exceptionally(
-                failure -> {
-                  LOG.warn("event=number-not-assigned why=\"{}\"", failure.getMessage());
-                  return Optional.empty();
-                });
+            .exceptionally(failure -> {
+              LOG.warn("event=number-not-assigned why=\"{}\"", failure.getMessage());
+              return Optional.empty();
+            });
     lastAssignment = assignment;
     return assignment;
   }
@@ -123,16 +122,14 @@ public final class NumberAllocator {
             existing ->
                 existing
                     .filter(job -> job.last() >= range.first())
-                    .ifPresent(
-                        job ->
-                            learn(
-                                List.of(
-                                    new NumberRange(
-                                        range.home(), (int) job.first(), (int) job.last())))),
+                    .ifPresent(job ->
+                        learn(
+                            List.of(
+                                new NumberRange(
+                                    range.home(), (int) job.first(), (int) job.last())))),
             blockingExecutor)
-        .thenCompose(
-            checked ->
-                announce().completeOnTimeout(null, ANNOUNCE_WAIT_MILLIS, TimeUnit.MILLISECONDS))
+        .thenCompose(checked ->
+            announce().completeOnTimeout(null, ANNOUNCE_WAIT_MILLIS, TimeUnit.MILLISECONDS))
         .thenComposeAsync(announced -> takeOrReserve(count, attemptsLeft - 1), blockingExecutor);
   }
 

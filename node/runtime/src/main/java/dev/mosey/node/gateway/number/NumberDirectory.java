@@ -61,37 +61,30 @@ public final class NumberDirectory implements JobNumbers.Assigned {
     // A node that has not been told of the range yet asks every possible home.
     List<CompletableFuture<List<ProcessId>>> lookups =
         cluster.nodes().stream()
-            .filter(
-                node ->
-                    owners.isEmpty()
-                        ? node.isHome() || !node.member()
-                        : owners.contains(node.name()))
-            .map(
-                node ->
-                    CompletableFuture.completedFuture(node.name())
-                        .thenCompose(home -> findAt(home, number))
-                        .exceptionallyCompose(
-                            failure ->
-                                findOnHosts
-                                    .apply(node.name(), number)
-                                    .thenApply(
-                                        ids -> {
-                                          if (ids.isEmpty()) {
-                                            failures.put(node.name(), failure);
-                                          }
-                                          return ids;
-                                        })))
+            .filter(node ->
+                owners.isEmpty() ? node.isHome() || !node.member() : owners.contains(node.name()))
+            .map(node ->
+                CompletableFuture.completedFuture(node.name())
+                    .thenCompose(home -> findAt(home, number))
+                    .exceptionallyCompose(failure ->
+                        findOnHosts
+                            .apply(node.name(), number)
+                            .thenApply(ids -> {
+                              if (ids.isEmpty()) {
+                                failures.put(node.name(), failure);
+                              }
+                              return ids;
+                            })))
             .toList();
     return ClusterQueries.allOf(lookups)
-        .thenApply(
-            results -> {
-              List<ProcessId> ids = results.stream().flatMap(List::stream).toList();
-              if (!failures.isEmpty() && (ids.isEmpty() || !owners.isEmpty())) {
-                NodeName home = Collections.min(failures.keySet());
-                throw new JobNumbers.UnansweredException(home, failures.get(home));
-              }
-              return ids;
-            });
+        .thenApply(results -> {
+          List<ProcessId> ids = results.stream().flatMap(List::stream).toList();
+          if (!failures.isEmpty() && (ids.isEmpty() || !owners.isEmpty())) {
+            NodeName home = Collections.min(failures.keySet());
+            throw new JobNumbers.UnansweredException(home, failures.get(home));
+          }
+          return ids;
+        });
   }
 
   private CompletableFuture<List<ProcessId>> findAt(NodeName home, int number) {
@@ -102,12 +95,11 @@ public final class NumberDirectory implements JobNumbers.Assigned {
     }
     return cluster
         .forward(home, ApiRequest.get("/local/numbers/" + number), Duration.ZERO)
-        .thenApply(
-            response ->
-                switch (response.status()) {
-                  case 200 -> List.of(Json.parse(response.body(), ProcessId[].class));
-                  case 404 -> List.of(); // An older release assigns no numbers.
-                  default -> throw PeerGateways.errorOf(home, response);
-                });
+        .thenApply(response ->
+            switch (response.status()) {
+              case 200 -> List.of(Json.parse(response.body(), ProcessId[].class));
+              case 404 -> List.of(); // An older release assigns no numbers.
+              default -> throw PeerGateways.errorOf(home, response);
+            });
   }
 }

@@ -55,13 +55,12 @@ final class RetryApi {
 
   void register(Api api) {
     ObjectNode schema = JobChanges.schema();
-    FLAGS.forEach(
-        (name, text) ->
-            schema
-                .withObjectProperty("properties")
-                .putObject(name)
-                .put("description", text)
-                .put("type", "boolean"));
+    FLAGS.forEach((name, text) ->
+        schema
+            .withObjectProperty("properties")
+            .putObject(name)
+            .put("description", text)
+            .put("type", "boolean"));
     api.add(
         Route.post("jobs/{id}/retry", Permission.OWNER, jobs.routeToHome(this::handle))
             .request(new Schema(schema.toString()))
@@ -78,14 +77,12 @@ final class RetryApi {
     ApiRequest update = changes.isEmpty() ? null : request.withBody(Json.bytes(changes));
     return updates
         .currentSpec(id)
-        .thenCompose(
-            base ->
-                base.isEmpty()
-                    ? retry(
-                        id, flags, /* update= */ null) // The home explains why it lacks the job.
-                    : updates
-                        .prepare(Occasion.RETRY, id, base.get(), update)
-                        .thenCompose(change -> apply(id, flags, change, update != null)));
+        .thenCompose(base ->
+            base.isEmpty()
+                ? retry(id, flags, /* update= */ null) // The home explains why it lacks the job.
+                : updates
+                    .prepare(Occasion.RETRY, id, base.get(), update)
+                    .thenCompose(change -> apply(id, flags, change, update != null)));
   }
 
   private CompletableFuture<ApiResponse> apply(
@@ -102,24 +99,22 @@ final class RetryApi {
       TaskSelection id, RetryRequest flags, BooksCommand.Update update) {
     boolean failedOnly = Boolean.TRUE.equals(flags.failedOnly());
     return jobs.find(id.job().process(id.first()))
-        .thenApply(
-            before ->
-                before.filter(_ -> id.first() == id.last()).map(RetryApi::attemptsOf).orElse(null))
-        .thenCompose(
-            attempts ->
-                jobs.control()
-                    .execute(
-                        id,
-                        (job, tasks) ->
-                            new BooksCommand.Retry(
-                                job,
-                                tasks,
-                                failedOnly,
-                                Boolean.TRUE.equals(flags.running()),
-                                attempts,
-                                update,
-                                Boolean.TRUE.equals(flags.hold())),
-                        (count, job) -> ControlReplies.retried(count, job, failedOnly)));
+        .thenApply(before ->
+            before.filter(_ -> id.first() == id.last()).map(RetryApi::attemptsOf).orElse(null))
+        .thenCompose(attempts ->
+            jobs.control()
+                .execute(
+                    id,
+                    (job, tasks) ->
+                        new BooksCommand.Retry(
+                            job,
+                            tasks,
+                            failedOnly,
+                            Boolean.TRUE.equals(flags.running()),
+                            attempts,
+                            update,
+                            Boolean.TRUE.equals(flags.hold())),
+                    (count, job) -> ControlReplies.retried(count, job, failedOnly)));
   }
 
   /** Returns all attempts of a finished task, or null for an array or an unfinished task. */

@@ -54,11 +54,10 @@ public final class UpdateApi {
     JobId job = TaskSelection.parse(captures.getFirst()).job();
     return jobs.routeToHome(this::update)
         .handle(request, captures)
-        .thenCompose(
-            response ->
-                response.status() == 404 && !clusterQueries.isSelf(job.home())
-                    ? explainNotFound(job, request, response)
-                    : CompletableFuture.completedFuture(response));
+        .thenCompose(response ->
+            response.status() == 404 && !clusterQueries.isSelf(job.home())
+                ? explainNotFound(job, request, response)
+                : CompletableFuture.completedFuture(response));
   }
 
   /**
@@ -69,15 +68,14 @@ public final class UpdateApi {
       JobId job, ApiRequest request, ApiResponse response) {
     return clusterQueries
         .forward(job.home(), ApiRequest.get(request.target()), Duration.ZERO)
-        .thenApply(
-            probe -> {
-              if (probe.status() == 404) {
-                throw ApiException.refused(
-                    "cannot update " + job + ": " + job.home() + " runs an older version of Mosey",
-                    "upgrade that node, or cancel the job and submit it again");
-              }
-              return response;
-            });
+        .thenApply(probe -> {
+          if (probe.status() == 404) {
+            throw ApiException.refused(
+                "cannot update " + job + ": " + job.home() + " runs an older version of Mosey",
+                "upgrade that node, or cancel the job and submit it again");
+          }
+          return response;
+        });
   }
 
   private CompletableFuture<ApiResponse> update(ApiRequest request, TaskSelection id) {
@@ -91,13 +89,12 @@ public final class UpdateApi {
         .thenApply(
             spec -> spec.orElseThrow(() -> ApiException.of(HomeMachine.evictedRefusal(id.job()))))
         .thenCompose(base -> updates.prepare(Draft.Occasion.UPDATE, id, base, request))
-        .thenCompose(
-            change ->
-                updates
-                    .checkHosts(change.command())
-                    .thenAccept(warning -> warning.ifPresent(change.draft()::warn))
-                    .thenCompose(_ -> apply(id, change.command(), fields))
-                    .thenApply(change.draft()::withWarnings));
+        .thenCompose(change ->
+            updates
+                .checkHosts(change.command())
+                .thenAccept(warning -> warning.ifPresent(change.draft()::warn))
+                .thenCompose(_ -> apply(id, change.command(), fields))
+                .thenApply(change.draft()::withWarnings));
   }
 
   private CompletableFuture<ApiResponse> apply(
@@ -105,16 +102,13 @@ public final class UpdateApi {
     return queries
         .askHome(update)
         .thenApply(ControlReplies::changedTasks)
-        .thenCompose(
-            count ->
-                jobs.requireJob(id)
-                    .thenApply(
-                        job ->
-                            ControlReplies.body(
-                                job,
-                                count,
-                                ControlReplies.updated(
-                                    count, job, fields, update.needsPendingTasks()))))
+        .thenCompose(count ->
+            jobs.requireJob(id)
+                .thenApply(job ->
+                    ControlReplies.body(
+                        job,
+                        count,
+                        ControlReplies.updated(count, job, fields, update.needsPendingTasks()))))
         .thenApply(ApiResponse::ok);
   }
 }

@@ -66,19 +66,17 @@ final class OmissionReports {
     Omission omission = new Omission(report.job().number(), report.path());
     return CompletableFuture.completedFuture(
             ApiRequest.post("/" + ROUTE).withBody(Json.bytes(omission)))
-        .thenCompose(
-            request ->
-                cluster.isSelf(report.job().home())
-                    ? record(omission)
-                    : cluster.forward(report.job().home(), request, Duration.ZERO))
-        .handle(
-            (response, failure) -> {
-              if ((failure != null || response.status() != 200) && attempts > 1) {
-                CompletableFuture.delayedExecutor(RETRY_SECONDS, TimeUnit.SECONDS)
-                    .execute(() -> send(report, attempts - 1));
-              }
-              return true;
-            })
+        .thenCompose(request ->
+            cluster.isSelf(report.job().home())
+                ? record(omission)
+                : cluster.forward(report.job().home(), request, Duration.ZERO))
+        .handle((response, failure) -> {
+          if ((failure != null || response.status() != 200) && attempts > 1) {
+            CompletableFuture.delayedExecutor(RETRY_SECONDS, TimeUnit.SECONDS)
+                .execute(() -> send(report, attempts - 1));
+          }
+          return true;
+        })
         .copy();
   }
 

@@ -95,10 +95,9 @@ final class OriginNotices implements CopyCluster {
         ApiRequest.post("/" + routeOf(notice)).withBody(Json.bytes(new Body(self(), copy)));
     return CompletableFuture.completedFuture(origin)
         .thenCompose(node -> cluster.forward(node, request, Duration.ZERO))
-        .thenApply(
-            response ->
-                response.status() == REFUSED
-                    ? Optional.of(Json.parse(response.body(), Problem.class).title())
-                    : Optional.empty());
+        .thenApply(response ->
+            response.status() == REFUSED
+                ? Optional.of(Json.parse(response.body(), Problem.class).title())
+                : Optional.empty());
   }
 }

@@ -100,12 +100,10 @@ public final class Transfers {
 
   private static CompletableFuture<ApiResponse> respond(Running running) {
     return poll(running)
-        .thenCompose(
-            view ->
-                view.finished()
-                    ? running.rest().thenCompose(Supplier::get)
-                    : CompletableFuture.completedFuture(
-                        new ApiResponse(ACCEPTED, Json.bytes(view))));
+        .thenCompose(view ->
+            view.finished()
+                ? running.rest().thenCompose(Supplier::get)
+                : CompletableFuture.completedFuture(new ApiResponse(ACCEPTED, Json.bytes(view))));
   }
 
   /** Runs every few seconds. */

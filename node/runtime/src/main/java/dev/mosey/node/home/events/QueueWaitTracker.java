@@ -70,7 +70,7 @@ public final class QueueWaitTracker {
 
   private void unblock(Job job, List<Run> tasks, long atMillis) {
     TreeMap<Integer, Long> times =
-        unblockedAt.computeIfAbsent(job.number(), unused -> new TreeMap<>(Map.of(0, 0L)));
+        unblockedAt.computeIfAbsent(job.number(), _ -> new TreeMap<>(Map.of(0, 0L)));
     for (Run range : tasks == null ? List.of(new Run(0, job.size() - 1)) : tasks) {
       int next = range.to() + 1;
       times.put(next, times.floorEntry(next).getValue());

@@ -49,7 +49,7 @@ public final class TaskLog {
 
   private boolean tryAcquire(TaskLogEntry entry, long nowMillis) {
     Key key = new Key(entry.task().jobId(), entry.event(), entry.cause(), entry.level());
-    Window window = windows.computeIfAbsent(key, unused -> new Window(nowMillis));
+    Window window = windows.computeIfAbsent(key, _ -> new Window(nowMillis));
     if (window.writtenLines < (entry.level() == Level.WARN ? WARN_LINES_MAX : INFO_LINES_MAX)) {
       window.writtenLines++;
       return true;

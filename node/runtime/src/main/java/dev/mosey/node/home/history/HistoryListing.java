@@ -120,13 +120,12 @@ final class HistoryListing {
     HistoryIndex.Filter filter = new HistoryIndex.Filter(state, query.user(), query.name());
     store.index().collectJobs(filter, window);
     if (query.expandArrays()) {
-      unstoredArrays.forEach(
-          (job, array) -> {
-            if (query.matchesUserAndName(array.user(), array.name())
-                && array.tasks().containsKey(state)) {
-              store.index().collectTasks(job, state, window);
-            }
-          });
+      unstoredArrays.forEach((job, array) -> {
+        if (query.matchesUserAndName(array.user(), array.name())
+            && array.tasks().containsKey(state)) {
+          store.index().collectTasks(job, state, window);
+        }
+      });
       store.index().collectTasks(filter, window);
     }
   }

@@ -280,14 +280,13 @@ public final class HistoryTotals {
     List<SumView> views() {
       sumByJob.forEach((job, sum) -> sum.cpuSeconds += taskCpuSecondsByJob.getOrDefault(job, 0.0));
       List<SumView> views = new ArrayList<>();
-      sums.forEach(
-          (values, sum) -> {
-            TreeMap<String, String> groupValues = new TreeMap<>();
-            for (int i = 0; i < keys.size(); i++) {
-              groupValues.put(keys.get(i), values.get(i));
-            }
-            views.add(new SumView(groupValues, sum.jobs, sum.tasks, sum.failed, sum.cpuSeconds));
-          });
+      sums.forEach((values, sum) -> {
+        TreeMap<String, String> groupValues = new TreeMap<>();
+        for (int i = 0; i < keys.size(); i++) {
+          groupValues.put(keys.get(i), values.get(i));
+        }
+        views.add(new SumView(groupValues, sum.jobs, sum.tasks, sum.failed, sum.cpuSeconds));
+      });
       return views;
     }
   }

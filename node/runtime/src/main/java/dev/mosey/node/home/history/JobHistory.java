@@ -148,9 +148,8 @@ public final class JobHistory {
     TaskRangeSet succeededTasks = new TaskRangeSet();
     TaskRangeSet failedTasks = new TaskRangeSet();
     tasksByState(row.get())
-        .forEach(
-            (state, ranges) ->
-                ranges.ranges().forEach((state == State.DONE ? succeededTasks : failedTasks)::add));
+        .forEach((state, ranges) ->
+            ranges.ranges().forEach((state == State.DONE ? succeededTasks : failedTasks)::add));
     return new DependencyEnded(
         job, arrayOf(row.get()), succeededTasks.ranges(), failedTasks.ranges());
   }

@@ -278,9 +278,8 @@ public final class JobViews {
     Set<Reason> reasons = new HashSet<>();
     exits(job, lastEvent)
         .filter(recorded -> recorded.outcome() != Outcome.DONE)
-        .forEach(
-            recorded ->
-                reasons.add(recorded.exit() == null ? null : recorded.exit().displayReason()));
+        .forEach(recorded ->
+            reasons.add(recorded.exit() == null ? null : recorded.exit().displayReason()));
     return reasons.size() == 1 ? reasons.iterator().next() : null;
   }
 

@@ -93,9 +93,8 @@ final class RecoveryNotes {
         || origin.mountingNodes() == 0
         || !origin.isExported()
         || Stream.concat(Stream.of(attempt.host()), attempt.earlierHosts().stream())
-            .anyMatch(
-                host ->
-                    DirectoryRules.ownsFiles(host, spec) || origin.sharedWith().contains(host))) {
+            .anyMatch(host ->
+                DirectoryRules.ownsFiles(host, spec) || origin.sharedWith().contains(host))) {
       return "changes to files after that time may have been applied twice";
     }
     return "later changes to the exported files were rolled back, unless "

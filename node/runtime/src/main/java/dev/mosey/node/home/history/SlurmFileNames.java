@@ -36,13 +36,12 @@ public record SlurmFileNames(
     }
     return PLACEHOLDER
         .matcher(pattern)
-        .replaceAll(
-            placeholder -> {
-              String value = valueOf(placeholder.group(2).charAt(0));
-              boolean isPadded = !placeholder.group(1).isEmpty() && value.matches("\\d+");
-              int padding = isPadded ? Integer.parseInt(placeholder.group(1)) - value.length() : 0;
-              return Matcher.quoteReplacement("0".repeat(Math.max(0, padding)) + value);
-            });
+        .replaceAll(placeholder -> {
+          String value = valueOf(placeholder.group(2).charAt(0));
+          boolean isPadded = !placeholder.group(1).isEmpty() && value.matches("\\d+");
+          int padding = isPadded ? Integer.parseInt(placeholder.group(1)) - value.length() : 0;
+          return Matcher.quoteReplacement("0".repeat(Math.max(0, padding)) + value);
+        });
   }
 
   private String valueOf(char placeholder) {

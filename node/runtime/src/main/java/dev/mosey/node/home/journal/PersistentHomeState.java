@@ -77,9 +77,8 @@ public final class PersistentHomeState {
     eventsSinceSnapshot = 0;
     recordsSinceSnapshot = 0;
     List<HomeSnapshot.UnprojectedRows> rows = new ArrayList<>();
-    rowsBySequenceNumber.forEach(
-        (sequenceNumber, recordRows) ->
-            rows.add(new HomeSnapshot.UnprojectedRows(sequenceNumber, recordRows)));
+    rowsBySequenceNumber.forEach((sequenceNumber, recordRows) ->
+        rows.add(new HomeSnapshot.UnprojectedRows(sequenceNumber, recordRows)));
     return new HomeSnapshot(books.snapshot(), rows, books.usageSnapshot());
   }
 

@@ -80,17 +80,16 @@ public final class DeferredReports {
   public void releaseDue(long nowMillis) {
     deferredByHost
         .values()
-        .removeIf(
-            deferred -> {
-              if (!gate.isComplete(deferred.report)) {
-                if (nowMillis - deferred.sinceMillis < timeoutMillis) {
-                  return false;
-                }
-                gate.incompleteTasks(deferred.report).forEach(this::recordTimeout);
-              }
-              reportSink.accept(gate.withoutIncomplete(deferred.report));
-              return true;
-            });
+        .removeIf(deferred -> {
+          if (!gate.isComplete(deferred.report)) {
+            if (nowMillis - deferred.sinceMillis < timeoutMillis) {
+              return false;
+            }
+            gate.incompleteTasks(deferred.report).forEach(this::recordTimeout);
+          }
+          reportSink.accept(gate.withoutIncomplete(deferred.report));
+          return true;
+        });
   }
 
   private void recordTimeout(ProcessId id) {

@@ -235,18 +235,17 @@ public final class OutputReceiver implements AutoCloseable {
 
   private void sendAcks(Map<StreamKey, OutputTaken> acks) {
     Set<ProcessId> updatedTasks = new HashSet<>();
-    acks.forEach(
-        (stream, ack) -> {
-          if (ack.refused() == null) {
-            updatedTasks.add(ack.id());
-            durableSizes.compute(
-                ack.id(),
-                (id, previous) ->
-                    (previous == null ? loadDurableSizes(id) : previous)
-                        .with(ack.stream(), ack.upTo()));
-          }
-          transport.send(stream.host, ack);
-        });
+    acks.forEach((stream, ack) -> {
+      if (ack.refused() == null) {
+        updatedTasks.add(ack.id());
+        durableSizes.compute(
+            ack.id(),
+            (id, previous) ->
+                (previous == null ? loadDurableSizes(id) : previous)
+                    .with(ack.stream(), ack.upTo()));
+      }
+      transport.send(stream.host, ack);
+    });
     if (!updatedTasks.isEmpty()) {
       hasWarnedDiskFull = false;
       listener.onSynced(updatedTasks);

@@ -92,15 +92,14 @@ public final class ResultFiles {
   private void fetch(Image files) {
     fetcher
         .fetch(List.of(files.at()), files.blob())
-        .whenComplete(
-            (blob, failure) -> {
-              if (failure == null) {
-                fetches.remove(files.blob());
-                onFetched.run();
-              } else {
-                onFetchFailed(files, failure);
-              }
-            });
+        .whenComplete((blob, failure) -> {
+          if (failure == null) {
+            fetches.remove(files.blob());
+            onFetched.run();
+          } else {
+            onFetchFailed(files, failure);
+          }
+        });
   }
 
   /**
@@ -116,14 +115,13 @@ public final class ResultFiles {
         files.blob().sha256(),
         cause.getMessage());
     CompletableFuture.delayedExecutor(RETRY_DELAY_SECONDS, TimeUnit.SECONDS)
-        .execute(
-            () ->
-                fetches.computeIfPresent(
-                    files.blob(),
-                    (blob, fetch) ->
-                        new Fetch(
-                            fetch.sinceMillis,
-                            fetch.refusals + (isMissing ? 1 : 0),
-                            /* inProgress= */ false)));
+        .execute(() ->
+            fetches.computeIfPresent(
+                files.blob(),
+                (blob, fetch) ->
+                    new Fetch(
+                        fetch.sinceMillis,
+                        fetch.refusals + (isMissing ? 1 : 0),
+                        /* inProgress= */ false)));
   }
 }

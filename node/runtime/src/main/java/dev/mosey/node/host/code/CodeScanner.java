@@ -120,15 +120,14 @@ final class CodeScanner {
     CompletableFuture<ScannedFile> result = new CompletableFuture<>();
     threads
         .computeIfAbsent(String.valueOf(version.user()), _ -> newThreads())
-        .execute(
-            () -> {
-              try {
-                result.complete(read(version, file));
-              } catch (IOException | RuntimeException e) {
-                LOG.debug("event=code-not-scanned file=\"{}\" reason=\"{}\"", file, e.toString());
-                result.completeExceptionally(e);
-              }
-            });
+        .execute(() -> {
+          try {
+            result.complete(read(version, file));
+          } catch (IOException | RuntimeException e) {
+            LOG.debug("event=code-not-scanned file=\"{}\" reason=\"{}\"", file, e.toString());
+            result.completeExceptionally(e);
+          }
+        });
     return result;
   }
 

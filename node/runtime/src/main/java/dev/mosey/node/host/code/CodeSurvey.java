@@ -92,9 +92,8 @@ final class CodeSurvey {
 
   /** Scans the files that are not cached, which can take seconds. */
   void scan() {
-    versions.forEach(
-        (file, version) ->
-            version.ifPresent(known -> scanner.scan(known, Path.of(root + file.path()))));
+    versions.forEach((file, version) ->
+        version.ifPresent(known -> scanner.scan(known, Path.of(root + file.path()))));
   }
 
   /** Finds and scans the job's {@link NamedPrograms}, and returns their sets. Blocks. */

@@ -327,9 +327,8 @@ final class CommandLauncher {
     snapshot.kept().forEach(path -> options.add("-k" + path));
     snapshot
         .substitutes()
-        .forEach(
-            (path, source) ->
-                options.addAll(List.of("-f" + request.visiblePath(Path.of(source)), "-k" + path)));
+        .forEach((path, source) ->
+            options.addAll(List.of("-f" + request.visiblePath(Path.of(source)), "-k" + path)));
     return options;
   }
 

@@ -616,13 +616,9 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
     streams.detach();
     if (pause.isPending()) {
       int pauseId = pause.answer();
-      runAfterFlush(
-          () ->
-              checkpointer.archiveSaved(
-                  pauseId,
-                  streams.detachedState(),
-                  signalsForImage(),
-                  this::prepareProgramAndSpawn));
+      runAfterFlush(() ->
+          checkpointer.archiveSaved(
+              pauseId, streams.detachedState(), signalsForImage(), this::prepareProgramAndSpawn));
     } else {
       runAfterFlush(this::prepareProgramAndSpawn);
     }
@@ -678,15 +674,13 @@ public sealed class CommandWorkload implements Workload permits LiveWorkload {
   private void runAfterFlush(Runnable next) {
     services
         .blockingExecutor()
-        .execute(
-            () -> {
-              if (mountedFiles == null
-                  || mountedFiles.finish().join().outcome() == Outcome.DELIVERED) {
-                next.run();
-              } else {
-                storeFilesAndReportExit(Exit.code(0), /* unprompted= */ false);
-              }
-            });
+        .execute(() -> {
+          if (mountedFiles == null || mountedFiles.finish().join().outcome() == Outcome.DELIVERED) {
+            next.run();
+          } else {
+            storeFilesAndReportExit(Exit.code(0), /* unprompted= */ false);
+          }
+        });
   }
 
   /** Called at least once for each spawn that reaches the program. */

@@ -94,26 +94,24 @@ public final class LiveWorkload extends CommandWorkload {
   public synchronized void receive(MemoryChannel channel) {
     state = State.STAGING;
     wasReceived = true;
-    prepareInBackground(
-        () -> {
-          WorkloadEvent.Refused refusal = criu.prepareToReceive(channel);
-          if (refusal == null) {
-            prepareProgramAndSpawn();
-          } else {
-            events.accept(refusal);
-          }
-        });
+    prepareInBackground(() -> {
+      WorkloadEvent.Refused refusal = criu.prepareToReceive(channel);
+      if (refusal == null) {
+        prepareProgramAndSpawn();
+      } else {
+        events.accept(refusal);
+      }
+    });
   }
 
   /** Like {@link #stage}, with the partial image that belongs to the received memory. */
   public synchronized void restoreReceived(Image image) {
     criu.inheritCode(image);
-    prepareInBackground(
-        () -> {
-          if (prepareDirectories(image.blob(), /* isFirstSpawn= */ true)) {
-            sendCommand("restore");
-          }
-        });
+    prepareInBackground(() -> {
+      if (prepareDirectories(image.blob(), /* isFirstSpawn= */ true)) {
+        sendCommand("restore");
+      }
+    });
   }
 
   @Override
@@ -412,10 +410,9 @@ public final class LiveWorkload extends CommandWorkload {
     } else {
       services
           .blockingExecutor()
-          .execute(
-              () ->
-                  criu.archiveSaved(
-                      pauseId, streams.detachedState(), signalsForImage(), this::resumeHeld));
+          .execute(() ->
+              criu.archiveSaved(
+                  pauseId, streams.detachedState(), signalsForImage(), this::resumeHeld));
     }
   }
 

@@ -177,18 +177,16 @@ public final class GuestProcess {
   /** Creates an actor that starts its workload on {@link ProcessCommand.Ready}. */
   public static Behavior<ProcessCommand> create(Dependencies dependencies, StartWorkload start) {
     OutputEnds startOffsets = startOffsets(start);
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(
-                timers ->
-                    new GuestProcess(
-                            dependencies,
-                            start,
-                            startOffsets,
-                            startOffsets,
-                            timers,
-                            event -> context.getSelf().tell(new FromWorkload(event)))
-                        .fetching()));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers ->
+            new GuestProcess(
+                    dependencies,
+                    start,
+                    startOffsets,
+                    startOffsets,
+                    timers,
+                    event -> context.getSelf().tell(new FromWorkload(event)))
+                .fetching()));
   }
 
   private static OutputEnds startOffsets(StartWorkload start) {
@@ -207,18 +205,16 @@ public final class GuestProcess {
       HostHandoverState.GuestState state,
       ProcessCommand.Ready ready,
       Runnable onAdopted) {
-    return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(
-                timers ->
-                    new GuestProcess(
-                            dependencies,
-                            start,
-                            startOffsets(start),
-                            state.taken(),
-                            timers,
-                            event -> context.getSelf().tell(new FromWorkload(event)))
-                        .adopt(state, ready, onAdopted)));
+    return Behaviors.setup(context ->
+        Behaviors.withTimers(timers ->
+            new GuestProcess(
+                    dependencies,
+                    start,
+                    startOffsets(start),
+                    state.taken(),
+                    timers,
+                    event -> context.getSelf().tell(new FromWorkload(event)))
+                .adopt(state, ready, onAdopted)));
   }
 
   private Behavior<ProcessCommand> adopt(
@@ -272,56 +268,54 @@ public final class GuestProcess {
             guest.entry(),
             /* deadlineBootMillis= */ 0,
             Map.of());
-    return Behaviors.withTimers(
-        timers -> {
-          GuestProcess process =
-              new GuestProcess(
-                  dependencies,
-                  start,
-                  startOffsets(start),
-                  Outbox.startOffsets(
-                      output, Objects.requireNonNullElse(guest.ends(), OutputEnds.NONE)),
-                  timers,
-                  event -> {});
-          output.forEach(chunk -> process.outbox.add(chunk.stream(), chunk.bytes()));
-          process.outputSender.send();
-          return process.draining();
-        });
+    return Behaviors.withTimers(timers -> {
+      GuestProcess process =
+          new GuestProcess(
+              dependencies,
+              start,
+              startOffsets(start),
+              Outbox.startOffsets(
+                  output, Objects.requireNonNullElse(guest.ends(), OutputEnds.NONE)),
+              timers,
+              event -> {});
+      output.forEach(chunk -> process.outbox.add(chunk.stream(), chunk.bytes()));
+      process.outputSender.send();
+      return process.draining();
+    });
   }
 
   private Behavior<ProcessCommand> fetching() {
-    return Behaviors.receiveMessage(
-        message ->
-            switch (message) {
-              case ProcessCommand.Ready ready -> startWorkload(ready);
-              case ProcessCommand.SetTimeLimit limit -> setTimeLimit(limit.limitMillis());
-              case ProcessCommand.SetLease lease -> {
-                deadlineBootMillis = lease.deadlineBootMillis();
-                yield Behaviors.same();
-              }
-              case ProcessCommand.Stop stop -> stopBeforeStart(stop);
-              case GraceExpired ignored ->
-                  exitBeforeStart(Exit.signal(9).withReason(deferredStop.reason()));
-              case ProcessCommand.Kill kill ->
-                  exitBeforeStart(Exit.signal(9).withReason(kill.reason()));
-              case ProcessCommand.Pause ignored -> {
-                pauseTracker.abort("the task is still starting");
-                yield Behaviors.same();
-              }
-              case ProcessCommand.SetSuspended command -> {
-                setObstacle(Obstacle.OWNER_ACTIVE, command.suspended());
-                yield Behaviors.same();
-              }
-              case ProcessCommand.Resume ignored -> Behaviors.same();
-              case ProcessCommand.Signal ignored -> Behaviors.same();
-              case ProcessCommand.ConfirmLease ignored -> Behaviors.same();
-              case ProcessCommand.Checkpoint ignored -> Behaviors.same();
-              case ProcessCommand.Memory ignored -> Behaviors.same();
-              case ProcessCommand.OutputAcked ignored -> Behaviors.same();
-              case ProcessCommand.HandOver ignored -> Behaviors.unhandled();
-              case ProcessCommand.Forget ignored -> Behaviors.unhandled();
-              case ProcessCommand.Internal ignored -> Behaviors.unhandled();
-            });
+    return Behaviors.receiveMessage(message ->
+        switch (message) {
+          case ProcessCommand.Ready ready -> startWorkload(ready);
+          case ProcessCommand.SetTimeLimit limit -> setTimeLimit(limit.limitMillis());
+          case ProcessCommand.SetLease lease -> {
+            deadlineBootMillis = lease.deadlineBootMillis();
+            yield Behaviors.same();
+          }
+          case ProcessCommand.Stop stop -> stopBeforeStart(stop);
+          case GraceExpired ignored ->
+              exitBeforeStart(Exit.signal(9).withReason(deferredStop.reason()));
+          case ProcessCommand.Kill kill ->
+              exitBeforeStart(Exit.signal(9).withReason(kill.reason()));
+          case ProcessCommand.Pause ignored -> {
+            pauseTracker.abort("the task is still starting");
+            yield Behaviors.same();
+          }
+          case ProcessCommand.SetSuspended command -> {
+            setObstacle(Obstacle.OWNER_ACTIVE, command.suspended());
+            yield Behaviors.same();
+          }
+          case ProcessCommand.Resume ignored -> Behaviors.same();
+          case ProcessCommand.Signal ignored -> Behaviors.same();
+          case ProcessCommand.ConfirmLease ignored -> Behaviors.same();
+          case ProcessCommand.Checkpoint ignored -> Behaviors.same();
+          case ProcessCommand.Memory ignored -> Behaviors.same();
+          case ProcessCommand.OutputAcked ignored -> Behaviors.same();
+          case ProcessCommand.HandOver ignored -> Behaviors.unhandled();
+          case ProcessCommand.Forget ignored -> Behaviors.unhandled();
+          case ProcessCommand.Internal ignored -> Behaviors.unhandled();
+        });
   }
 
   private Behavior<ProcessCommand> stopBeforeStart(ProcessCommand.Stop stop) {
@@ -391,66 +385,65 @@ public final class GuestProcess {
   }
 
   private Behavior<ProcessCommand> running() {
-    return Behaviors.receiveMessage(
-        message ->
-            switch (message) {
-              case FromWorkload wrapper -> onWorkloadEvent(wrapper.event());
-              case ProcessCommand.Pause pause -> pause(pause);
-              case ProcessCommand.SetSuspended command -> setSuspended(command.suspended());
-              case ProcessCommand.Resume ignored -> resume();
-              case ProcessCommand.Stop stop -> stop(stop);
-              case ProcessCommand.Kill kill -> kill(kill.reason());
-              case ProcessCommand.SetLease lease -> {
-                deadlineBootMillis = lease.deadlineBootMillis();
-                workload.setLease(workloadLease());
-                yield watchLease();
-              }
-              case ProcessCommand.ConfirmLease(var leaseId) -> {
-                workload.confirmLease(leaseId);
-                yield Behaviors.same();
-              }
-              case LeaseDeadline ignored -> watchLease();
-              case ProcessCommand.SetTimeLimit limit -> setTimeLimit(limit.limitMillis());
-              case ProcessCommand.Signal signal -> signal(signal);
-              case ProcessCommand.Checkpoint ignored -> {
-                workload.checkpoint();
-                yield Behaviors.same();
-              }
-              case ProcessCommand.Memory(var effect) -> {
-                workload.execute(effect);
-                yield Behaviors.same();
-              }
-              case ProcessCommand.OutputAcked ack -> {
-                grantOutput(outputSender.onAck(ack.ack()));
-                pauseTracker.reportIfReady(workload);
-                yield Behaviors.same();
-              }
-              case ResendDue ignored -> {
-                outputSender.resend();
-                grantOutput(outputSender.borrowCredit());
-                yield Behaviors.same();
-              }
-              case GraceExpired timeout ->
-                  timeout.stopId() == stopCount ? kill(/* reason= */ null) : Behaviors.same();
-              case PauseTimeout timeout -> {
-                pauseTracker.onPauseTimeout(timeout.pauseId(), workload);
-                yield Behaviors.same();
-              }
-              case OutputWaitTimeout timeout -> {
-                pauseTracker.onOutputWaitTimeout(timeout.pauseId(), workload);
-                yield Behaviors.same();
-              }
-              case TimeLimit ignored -> onTimeLimit();
-              case TimeLimitWarning(SlurmSpec slurm) -> warn(slurm);
-              case PollWorkload ignored -> {
-                workload.poll();
-                yield Behaviors.same();
-              }
-              case ProcessCommand.HandOver handOver -> handOver(handOver);
-              case ProcessCommand.Ready ignored -> Behaviors.unhandled();
-              case ProcessCommand.Forget ignored -> Behaviors.unhandled();
-              case ProcessCommand.Internal other -> Behaviors.unhandled();
-            });
+    return Behaviors.receiveMessage(message ->
+        switch (message) {
+          case FromWorkload wrapper -> onWorkloadEvent(wrapper.event());
+          case ProcessCommand.Pause pause -> pause(pause);
+          case ProcessCommand.SetSuspended command -> setSuspended(command.suspended());
+          case ProcessCommand.Resume ignored -> resume();
+          case ProcessCommand.Stop stop -> stop(stop);
+          case ProcessCommand.Kill kill -> kill(kill.reason());
+          case ProcessCommand.SetLease lease -> {
+            deadlineBootMillis = lease.deadlineBootMillis();
+            workload.setLease(workloadLease());
+            yield watchLease();
+          }
+          case ProcessCommand.ConfirmLease(var leaseId) -> {
+            workload.confirmLease(leaseId);
+            yield Behaviors.same();
+          }
+          case LeaseDeadline ignored -> watchLease();
+          case ProcessCommand.SetTimeLimit limit -> setTimeLimit(limit.limitMillis());
+          case ProcessCommand.Signal signal -> signal(signal);
+          case ProcessCommand.Checkpoint ignored -> {
+            workload.checkpoint();
+            yield Behaviors.same();
+          }
+          case ProcessCommand.Memory(var effect) -> {
+            workload.execute(effect);
+            yield Behaviors.same();
+          }
+          case ProcessCommand.OutputAcked ack -> {
+            grantOutput(outputSender.onAck(ack.ack()));
+            pauseTracker.reportIfReady(workload);
+            yield Behaviors.same();
+          }
+          case ResendDue ignored -> {
+            outputSender.resend();
+            grantOutput(outputSender.borrowCredit());
+            yield Behaviors.same();
+          }
+          case GraceExpired timeout ->
+              timeout.stopId() == stopCount ? kill(/* reason= */ null) : Behaviors.same();
+          case PauseTimeout timeout -> {
+            pauseTracker.onPauseTimeout(timeout.pauseId(), workload);
+            yield Behaviors.same();
+          }
+          case OutputWaitTimeout timeout -> {
+            pauseTracker.onOutputWaitTimeout(timeout.pauseId(), workload);
+            yield Behaviors.same();
+          }
+          case TimeLimit ignored -> onTimeLimit();
+          case TimeLimitWarning(SlurmSpec slurm) -> warn(slurm);
+          case PollWorkload ignored -> {
+            workload.poll();
+            yield Behaviors.same();
+          }
+          case ProcessCommand.HandOver handOver -> handOver(handOver);
+          case ProcessCommand.Ready ignored -> Behaviors.unhandled();
+          case ProcessCommand.Forget ignored -> Behaviors.unhandled();
+          case ProcessCommand.Internal other -> Behaviors.unhandled();
+        });
   }
 
   private Behavior<ProcessCommand> onWorkloadEvent(WorkloadEvent event) {
@@ -805,40 +798,39 @@ public final class GuestProcess {
   }
 
   private Behavior<ProcessCommand> draining() {
-    return Behaviors.receiveMessage(
-        message ->
-            switch (message) {
-              case ProcessCommand.OutputAcked ack -> {
-                outputSender.onAck(ack.ack());
-                if (!outbox.isEmpty()) {
-                  yield Behaviors.same();
-                }
-                dependencies.hostInputs().accept(new HostInput.OutputAcknowledged(id, incarnation));
-                yield Behaviors.stopped();
-              }
-              case ResendDue ignored -> {
-                outputSender.resend();
-                yield Behaviors.same();
-              }
-              case ProcessCommand.Forget ignored -> {
-                outputSender.discard();
-                yield Behaviors.stopped();
-              }
-              case ProcessCommand.HandOver ignored -> Behaviors.same();
-              case ProcessCommand.Kill ignored -> Behaviors.same();
-              case ProcessCommand.Ready ignored -> Behaviors.same();
-              case ProcessCommand.Pause ignored -> Behaviors.same();
-              case ProcessCommand.SetSuspended ignored -> Behaviors.same();
-              case ProcessCommand.Resume ignored -> Behaviors.same();
-              case ProcessCommand.Stop ignored -> Behaviors.same();
-              case ProcessCommand.SetLease ignored -> Behaviors.same();
-              case ProcessCommand.SetTimeLimit ignored -> Behaviors.same();
-              case ProcessCommand.Signal ignored -> Behaviors.same();
-              case ProcessCommand.ConfirmLease ignored -> Behaviors.same();
-              case ProcessCommand.Checkpoint ignored -> Behaviors.same();
-              case ProcessCommand.Memory ignored -> Behaviors.same();
-              case ProcessCommand.Internal ignored -> Behaviors.same();
-            });
+    return Behaviors.receiveMessage(message ->
+        switch (message) {
+          case ProcessCommand.OutputAcked ack -> {
+            outputSender.onAck(ack.ack());
+            if (!outbox.isEmpty()) {
+              yield Behaviors.same();
+            }
+            dependencies.hostInputs().accept(new HostInput.OutputAcknowledged(id, incarnation));
+            yield Behaviors.stopped();
+          }
+          case ResendDue ignored -> {
+            outputSender.resend();
+            yield Behaviors.same();
+          }
+          case ProcessCommand.Forget ignored -> {
+            outputSender.discard();
+            yield Behaviors.stopped();
+          }
+          case ProcessCommand.HandOver ignored -> Behaviors.same();
+          case ProcessCommand.Kill ignored -> Behaviors.same();
+          case ProcessCommand.Ready ignored -> Behaviors.same();
+          case ProcessCommand.Pause ignored -> Behaviors.same();
+          case ProcessCommand.SetSuspended ignored -> Behaviors.same();
+          case ProcessCommand.Resume ignored -> Behaviors.same();
+          case ProcessCommand.Stop ignored -> Behaviors.same();
+          case ProcessCommand.SetLease ignored -> Behaviors.same();
+          case ProcessCommand.SetTimeLimit ignored -> Behaviors.same();
+          case ProcessCommand.Signal ignored -> Behaviors.same();
+          case ProcessCommand.ConfirmLease ignored -> Behaviors.same();
+          case ProcessCommand.Checkpoint ignored -> Behaviors.same();
+          case ProcessCommand.Memory ignored -> Behaviors.same();
+          case ProcessCommand.Internal ignored -> Behaviors.same();
+        });
   }
 
   private void grantOutput(int bytes) {

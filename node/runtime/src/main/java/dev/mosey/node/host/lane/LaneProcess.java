@@ -222,9 +222,8 @@ final class LaneProcess implements WorkloadListener {
       isPromoted = true;
       int capturedBytes = promoted.stdout().length + promoted.stderr().length;
       source.grantOutput(Math.max(0, services.settings().outputWindowBytes() - capturedBytes));
-      forward(
-          listener ->
-              listener.onControl(source, Arrays.copyOfRange(all, records.size(), all.length)));
+      forward(listener ->
+          listener.onControl(source, Arrays.copyOfRange(all, records.size(), all.length)));
     }
     if (promoted != null || records.state() == BatchRecords.State.ENDED) {
       received.reset();
@@ -304,13 +303,12 @@ final class LaneProcess implements WorkloadListener {
     }
     services
         .blockingExecutor()
-        .execute(
-            () -> {
-              if (needsResults) {
-                stopWith(readResults(), loss, hasFailed);
-              }
-              services.files().delete(request.directory());
-            });
+        .execute(() -> {
+          if (needsResults) {
+            stopWith(readResults(), loss, hasFailed);
+          }
+          services.files().delete(request.directory());
+        });
   }
 
   private synchronized void stopWith(byte[] results, Reason loss, boolean hasFailed) {

@@ -207,10 +207,8 @@ public final class Lanes {
     } else {
       // Marks the batch as over at once, so that its preparation starts no lane.
       activeBatches.remove(batch);
-      host.execute(
-          () ->
-              resolve(
-                  batch, new Stop(BatchRecords.NONE, /* loss= */ null, /* hasFailed= */ false)));
+      host.execute(() ->
+          resolve(batch, new Stop(BatchRecords.NONE, /* loss= */ null, /* hasFailed= */ false)));
     }
   }
 

@@ -106,9 +106,8 @@ final class CompatibilityProbe {
       return lines
           .filter(line -> line.startsWith("flags"))
           .findFirst()
-          .map(
-              line ->
-                  Set.copyOf(List.of(line.substring(line.indexOf(':') + 1).strip().split(" +"))))
+          .map(line ->
+              Set.copyOf(List.of(line.substring(line.indexOf(':') + 1).strip().split(" +"))))
           .orElse(Set.of());
     } catch (IOException e) {
       return Set.of();

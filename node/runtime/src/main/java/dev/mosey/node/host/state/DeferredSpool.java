@@ -43,14 +43,13 @@ public final class DeferredSpool {
     List<Guest> dueGuests = new ArrayList<>(0);
     pendingWrites
         .values()
-        .removeIf(
-            write -> {
-              boolean isDue = nowMillis - write.sinceMillis() >= DELAY_MILLIS;
-              if (isDue) {
-                dueGuests.add(write.guest());
-              }
-              return isDue;
-            });
+        .removeIf(write -> {
+          boolean isDue = nowMillis - write.sinceMillis() >= DELAY_MILLIS;
+          if (isDue) {
+            dueGuests.add(write.guest());
+          }
+          return isDue;
+        });
     return dueGuests;
   }
 }

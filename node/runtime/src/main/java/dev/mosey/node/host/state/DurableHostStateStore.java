@@ -96,21 +96,19 @@ public final class DurableHostStateStore implements HostStateStore {
     this.booksWriter = new BackgroundWriter(file, "books-not-written");
     this.json = json;
     file.readText()
-        .ifPresent(
-            text -> {
-              try {
-                for (BooksId booksId :
-                    json.readValue(text, new TypeReference<List<BooksId>>() {})) {
-                  books.put(booksId.home(), booksId);
-                }
-              } catch (IOException e) {
-                throw new UncheckedIOException(
-                    "cannot parse "
-                        + file.path()
-                        + ": expected a list of the job record IDs of home nodes",
-                    e);
-              }
-            });
+        .ifPresent(text -> {
+          try {
+            for (BooksId booksId : json.readValue(text, new TypeReference<List<BooksId>>() {})) {
+              books.put(booksId.home(), booksId);
+            }
+          } catch (IOException e) {
+            throw new UncheckedIOException(
+                "cannot parse "
+                    + file.path()
+                    + ": expected a list of the job record IDs of home nodes",
+                e);
+          }
+        });
   }
 
   @Override
@@ -290,13 +288,12 @@ public final class DurableHostStateStore implements HostStateStore {
   private void trackWrite(CompletableFuture<?> write, ProcessId id) {
     long number = writeCounter.incrementAndGet();
     pendingWrites.put(number, write);
-    write.whenComplete(
-        (ignored, failure) -> {
-          pendingWrites.remove(number);
-          if (failure != null) {
-            LOG.warn("event=not-spooled id={} reason=\"{}\"", id, ErrorMessages.of(failure));
-          }
-        });
+    write.whenComplete((ignored, failure) -> {
+      pendingWrites.remove(number);
+      if (failure != null) {
+        LOG.warn("event=not-spooled id={} reason=\"{}\"", id, ErrorMessages.of(failure));
+      }
+    });
   }
 
   @Override

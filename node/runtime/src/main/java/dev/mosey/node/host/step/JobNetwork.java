@@ -94,11 +94,10 @@ public record JobNetwork(
     File[] all = Objects.requireNonNullElse(new File("/sys/class/net").listFiles(), new File[0]);
     List<File> kept =
         Stream.of(all)
-            .filter(
-                entry ->
-                    ownInterface.isEmpty()
-                        || entry.getName().equals(ownInterface)
-                        || !new File(entry, "bridge").exists())
+            .filter(entry ->
+                ownInterface.isEmpty()
+                    || entry.getName().equals(ownInterface)
+                    || !new File(entry, "bridge").exists())
             .toList();
     if (kept.size() < all.length) {
       Path links = Files.createDirectory(directory.resolve("net"));
@@ -155,11 +154,8 @@ public record JobNetwork(
     IntStream.iterate(
             PREFIX_LENGTH_MAX, length -> length >= PREFIX_LENGTH_MIN, length -> length - 1)
         .mapToObj(length -> new Subnet(first.getHostAddress(), length))
-        .filter(
-            subnet ->
-                addresses.values().stream()
-                    .map(InetAddress::getHostAddress)
-                    .allMatch(subnet::contains))
+        .filter(subnet ->
+            addresses.values().stream().map(InetAddress::getHostAddress).allMatch(subnet::contains))
         .findFirst()
         .ifPresent(subnet -> variables.forEach(name -> environment.put(name, subnet.toString())));
   }

@@ -44,10 +44,9 @@ public final class MpiBinding {
     }
     if (!wantsBinding
         && environment.entrySet().stream()
-            .filter(
-                variable ->
-                    Stream.of("OMPI_", "PRTE_", "I_MPI_", "MV2_")
-                        .anyMatch(variable.getKey()::startsWith))
+            .filter(variable ->
+                Stream.of("OMPI_", "PRTE_", "I_MPI_", "MV2_")
+                    .anyMatch(variable.getKey()::startsWith))
             .noneMatch(variable -> isChosenIn(variable.toString()))) {
       environment.putAll(OFF);
     }

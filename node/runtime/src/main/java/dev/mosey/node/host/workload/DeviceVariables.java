@@ -49,22 +49,21 @@ public final class DeviceVariables {
   /** Returns the variables for the given device names, which are keyed by resource. */
   static Map<String, String> of(Map<String, List<String>> devices) {
     Map<String, String> variables = new HashMap<>();
-    devices.forEach(
-        (resource, names) -> {
-          String deviceList =
-              names.stream()
-                  .map(DeviceVariables::stripVendorPrefix)
-                  .reduce((a, b) -> a + "," + b)
-                  .get();
-          variables.put("MOSEY_" + resource.toUpperCase(Locale.ROOT), deviceList);
-          if (resource.equals(GPU) && names.getFirst().startsWith(AMD_PREFIX)) {
-            variables.put("ROCR_VISIBLE_DEVICES", deviceList);
-          } else if (resource.equals(GPU)) {
-            variables.put("CUDA_VISIBLE_DEVICES", deviceList);
-            // By default, CUDA numbers the devices fastest first.
-            variables.put("CUDA_DEVICE_ORDER", "PCI_BUS_ID");
-          }
-        });
+    devices.forEach((resource, names) -> {
+      String deviceList =
+          names.stream()
+              .map(DeviceVariables::stripVendorPrefix)
+              .reduce((a, b) -> a + "," + b)
+              .get();
+      variables.put("MOSEY_" + resource.toUpperCase(Locale.ROOT), deviceList);
+      if (resource.equals(GPU) && names.getFirst().startsWith(AMD_PREFIX)) {
+        variables.put("ROCR_VISIBLE_DEVICES", deviceList);
+      } else if (resource.equals(GPU)) {
+        variables.put("CUDA_VISIBLE_DEVICES", deviceList);
+        // By default, CUDA numbers the devices fastest first.
+        variables.put("CUDA_DEVICE_ORDER", "PCI_BUS_ID");
+      }
+    });
     return variables;
   }
 

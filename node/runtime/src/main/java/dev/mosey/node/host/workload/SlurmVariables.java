@@ -75,9 +75,8 @@ final class SlurmVariables {
       put(environment, layout.counts(NodeLayout.Node::cores), "JOB_CPUS_PER_NODE");
       put(
           environment,
-          layout.counts(
-              node ->
-                  slurm.ntasks() == null ? Math.max(1, node.cores() / cpusPerTask) : node.ranks()),
+          layout.counts(node ->
+              slurm.ntasks() == null ? Math.max(1, node.cores() / cpusPerTask) : node.ranks()),
           "TASKS_PER_NODE");
     }
     put(environment, slurm.partition(), "JOB_PARTITION");

@@ -191,22 +191,19 @@ public final class HostParts {
     CACHE_LINE
         .matcher(ldconfig("-p", "-C", RawPaths.below(system, CACHE).toString()))
         .results()
-        .filter(
-            line ->
-                SnapshotRules.isDriverLibrary(line.group(1)) && !line.group(2).contains("/stubs/"))
-        .forEach(
-            line ->
-                files.putIfAbsent(
-                    libraries + "/" + line.group(1), RawPaths.below(system, line.group(2))));
+        .filter(line ->
+            SnapshotRules.isDriverLibrary(line.group(1)) && !line.group(2).contains("/stubs/"))
+        .forEach(line ->
+            files.putIfAbsent(
+                libraries + "/" + line.group(1), RawPaths.below(system, line.group(2))));
     return files;
   }
 
   private static String libraryDirectory(Path root) {
     return LIBRARY_DIRECTORIES.stream()
-        .filter(
-            path ->
-                Files.isDirectory(RawPaths.below(root, path), NOFOLLOW_LINKS)
-                    && Files.exists(RawPaths.below(root, path + "/libc.so.6")))
+        .filter(path ->
+            Files.isDirectory(RawPaths.below(root, path), NOFOLLOW_LINKS)
+                && Files.exists(RawPaths.below(root, path + "/libc.so.6")))
         .findFirst()
         .orElse("/usr/lib");
   }

@@ -117,12 +117,11 @@ public final class SnapshotCapture {
         Manifest.Reader known = new Manifest.Reader(previous);
         Manifest.Writer result = new Manifest.Writer(manifest);
         OrderedWork<Optional<Item>> work =
-            new OrderedWork<>(
-                stored -> {
-                  if (stored.isPresent()) {
-                    result.add(stored.get());
-                  }
-                })) {
+            new OrderedWork<>(stored -> {
+              if (stored.isPresent()) {
+                result.add(stored.get());
+              }
+            })) {
       for (Item item = items.next(); item != null; item = items.next()) {
         Item stored = item.type() == Manifest.Type.FILE ? known.find(item.path()) : item;
         if (stored != null

@@ -388,13 +388,12 @@ public final class SnapshotStore {
 
   private List<StorePolicy.Copy> describe() {
     return copies.values().stream()
-        .map(
-            stored ->
-                new StorePolicy.Copy(
-                    stored.snapshot().id(),
-                    stored.snapshot().home(),
-                    stored.usedMillis(),
-                    isPinned.test(stored.snapshot().id())))
+        .map(stored ->
+            new StorePolicy.Copy(
+                stored.snapshot().id(),
+                stored.snapshot().home(),
+                stored.usedMillis(),
+                isPinned.test(stored.snapshot().id())))
         .toList();
   }
 

@@ -55,19 +55,18 @@ class MountResourcesTest {
     Prerequisites.assumeInstalled("perl");
     AtomicLong receivedBytes = new AtomicLong();
     try (TestMount mount = new TestMount(root, 1000)) {
-      mount.wrapConnections(
-          link ->
-              new Duplex(
-                  link.socket(),
-                  new FilterInputStream(link.in()) {
-                    @Override
-                    public int read(byte[] buffer, int offset, int length) throws IOException {
-                      int count = super.read(buffer, offset, length);
-                      receivedBytes.addAndGet(count);
-                      return count;
-                    }
-                  },
-                  link.out()));
+      mount.wrapConnections(link ->
+          new Duplex(
+              link.socket(),
+              new FilterInputStream(link.in()) {
+                @Override
+                public int read(byte[] buffer, int offset, int length) throws IOException {
+                  int count = super.read(buffer, offset, length);
+                  receivedBytes.addAndGet(count);
+                  return count;
+                }
+              },
+              link.out()));
       mount.runAtHome("truncate -s 600M big");
       mount.run(
           "beta",

@@ -134,13 +134,12 @@ final class TestMount implements AutoCloseable {
         socket.setTcpNoDelay(true);
         connections.add(socket);
       }
-      blockingExecutor.submit(
-          () -> {
-            try (server) {
-              home.exports().serve(line, server.getInputStream(), server.getOutputStream(), server);
-            }
-            return null;
-          });
+      blockingExecutor.submit(() -> {
+        try (server) {
+          home.exports().serve(line, server.getInputStream(), server.getOutputStream(), server);
+        }
+        return null;
+      });
       String response =
           new String(client.getInputStream().readNBytes(3), StandardCharsets.US_ASCII);
       return response.equals("OK\n")
@@ -209,9 +208,8 @@ final class TestMount implements AutoCloseable {
 
   static void kill(ProcessHandle process) {
     process.destroyForcibly();
-    await(
-        () ->
-            !Files.exists(Path.of("/proc/" + process.pid() + "/fd/0"), LinkOption.NOFOLLOW_LINKS));
+    await(() ->
+        !Files.exists(Path.of("/proc/" + process.pid() + "/fd/0"), LinkOption.NOFOLLOW_LINKS));
   }
 
   static void await(BooleanSupplier condition) {

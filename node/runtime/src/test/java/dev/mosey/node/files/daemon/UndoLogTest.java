@@ -82,13 +82,12 @@ class UndoLogTest {
             "chmod 600 A",
             "touch -c A",
             "fallocate -p -l N A");
-    return Stream.generate(
-            () ->
-                changes
-                    .get(random.nextInt(changes.size()))
-                    .replace("A", names.get(random.nextInt(names.size())))
-                    .replace("B", names.get(random.nextInt(names.size())))
-                    .replace("N", Integer.toString(1 + random.nextInt(3000))))
+    return Stream.generate(() ->
+            changes
+                .get(random.nextInt(changes.size()))
+                .replace("A", names.get(random.nextInt(names.size())))
+                .replace("B", names.get(random.nextInt(names.size())))
+                .replace("N", Integer.toString(1 + random.nextInt(3000))))
         .limit(60)
         .collect(Collectors.joining("\n"));
   }

@@ -119,13 +119,11 @@ class AccessCheckTest {
     assertThat(api.routes())
         .filteredOn(Route::isLocal)
         .isNotEmpty()
-        .allSatisfy(
-            route -> {
-              String[] methodAndPath = route.name().split(" ");
-              assertThat(statusOf(ADMIN, methodAndPath[0], methodAndPath[1], null)).isEqualTo(403);
-              assertThat(statusOf(KEY_HOLDER, methodAndPath[0], methodAndPath[1], null))
-                  .isEqualTo(200);
-            });
+        .allSatisfy(route -> {
+          String[] methodAndPath = route.name().split(" ");
+          assertThat(statusOf(ADMIN, methodAndPath[0], methodAndPath[1], null)).isEqualTo(403);
+          assertThat(statusOf(KEY_HOLDER, methodAndPath[0], methodAndPath[1], null)).isEqualTo(200);
+        });
     assertThat(statusOf(ADMIN, "GET", "/none", null)).isEqualTo(404);
   }
 

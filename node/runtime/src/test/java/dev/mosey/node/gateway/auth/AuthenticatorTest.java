@@ -48,10 +48,9 @@ class AuthenticatorTest {
     assertThat(statusOf("GET", "/mosey/v1/jobs", "Bearer wrong", null, null)).isEqualTo(401);
     assertThat(statusOf("GET", "/mosey/v1/jobs", "Basic s3cret", null, null)).isEqualTo(401);
     assertThat(statusOf("PUT", "/cluster/members", null, null, null)).isEqualTo(401);
-    assertThatCode(
-            () ->
-                authenticator.authenticate(
-                    "GET", "/mosey/v1/jobs", "Bearer s3cret", "[::1]:7626", null))
+    assertThatCode(() ->
+            authenticator.authenticate(
+                "GET", "/mosey/v1/jobs", "Bearer s3cret", "[::1]:7626", null))
         .doesNotThrowAnyException();
   }
 

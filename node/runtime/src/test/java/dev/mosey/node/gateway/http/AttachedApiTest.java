@@ -58,11 +58,10 @@ class AttachedApiTest {
   /** A home actor that reports no changes, as if another node were the job's home. */
   private static final ActorRef<Home.Command> STUB_HOME =
       KIT.spawn(
-          Behaviors.receiveMessage(
-              command -> {
-                ((Home.NextChange) command).changed().cancel(false);
-                return Behaviors.same();
-              }));
+          Behaviors.receiveMessage(command -> {
+            ((Home.NextChange) command).changed().cancel(false);
+            return Behaviors.same();
+          }));
 
   private static final BlobFetcher UNREACHABLE =
       new BlobFetcher(_ -> Optional.empty(), () -> null, null, StreamSettings.defaults());

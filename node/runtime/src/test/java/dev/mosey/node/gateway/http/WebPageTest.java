@@ -47,11 +47,10 @@ class WebPageTest {
           .map(match -> match.group(1))
           .filter(name -> !pageFiles.containsKey(name))
           .distinct()
-          .forEach(
-              name -> {
-                pageFiles.put(name, fetchText(WebPage.ASSET_PREFIX + name));
-                pendingFiles.add(name);
-              });
+          .forEach(name -> {
+            pageFiles.put(name, fetchText(WebPage.ASSET_PREFIX + name));
+            pendingFiles.add(name);
+          });
     }
     assertThat(pageFiles)
         .containsKeys("main.js", "style.css", "preact.js", "uplot.js", "uplot.css");
@@ -72,25 +71,23 @@ class WebPageTest {
         .doesNotContainPattern("\\son[a-z]+=")
         .doesNotContain(" style=", "<style", "<script>");
     assertThat(pageFiles)
-        .allSatisfy(
-            (name, text) ->
-                assertThat(text)
-                    .doesNotContain(
-                        "innerHTML",
-                        "outerHTML",
-                        "insertAdjacentHTML",
-                        "document.write",
-                        "eval(",
-                        "new Function"));
+        .allSatisfy((name, text) ->
+            assertThat(text)
+                .doesNotContain(
+                    "innerHTML",
+                    "outerHTML",
+                    "insertAdjacentHTML",
+                    "document.write",
+                    "eval(",
+                    "new Function"));
   }
 
   @Test
   void loadsNoExternalResources() {
     pageFiles.remove("icon.svg"); // The SVG namespace is a URL.
     assertThat(pageFiles)
-        .allSatisfy(
-            (name, text) ->
-                assertThat(text).doesNotContain("http://", "https://", "@import", "url("));
+        .allSatisfy((name, text) ->
+            assertThat(text).doesNotContain("http://", "https://", "@import", "url("));
   }
 
   /** Otherwise the browser discovers the imports sequentially, one round trip per level. */
@@ -122,11 +119,10 @@ class WebPageTest {
     assertThat(pageFiles.get("api.js")).contains("sessionStorage.setItem(", "fetch(API + path, ");
     pageFiles.put("api.js", pageFiles.get("api.js").replace("fetch(API + path, ", ""));
     assertThat(pageFiles)
-        .allSatisfy(
-            (name, text) ->
-                assertThat(text)
-                    .doesNotContain(
-                        "fetch(", "XMLHttpRequest", "WebSocket", "localStorage", ".cookie"));
+        .allSatisfy((name, text) ->
+            assertThat(text)
+                .doesNotContain(
+                    "fetch(", "XMLHttpRequest", "WebSocket", "localStorage", ".cookie"));
   }
 
   @Test

@@ -11,13 +11,12 @@ class JobsApiTest {
   @Test
   void mapsRetryableRejectionsTo503() {
     assertThat(List.of("closing", "busy", "not-open"))
-        .allSatisfy(
-            code ->
-                assertThat(
-                        ApiException.of(new BooksReply.Refused(code, "line", "hint"))
-                            .problem()
-                            .status())
-                    .isEqualTo(503));
+        .allSatisfy(code ->
+            assertThat(
+                    ApiException.of(new BooksReply.Refused(code, "line", "hint"))
+                        .problem()
+                        .status())
+                .isEqualTo(503));
     assertThat(ApiException.of(new BooksReply.Refused("full", "line", "hint")).problem().status())
         .isEqualTo(422);
   }

@@ -112,10 +112,8 @@ class AssignedNumbersTest {
     Page<JobView> list(String ids) {
       return numbers
           .resolve(ApiRequest.get("/jobs?ids=" + ids))
-          .thenCompose(
-              request ->
-                  cluster.findByIds(
-                      request, id -> CompletableFuture.completedFuture(Optional.empty())))
+          .thenCompose(request ->
+              cluster.findByIds(request, id -> CompletableFuture.completedFuture(Optional.empty())))
           .join();
     }
 

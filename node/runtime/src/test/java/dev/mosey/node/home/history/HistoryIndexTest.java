@@ -310,9 +310,8 @@ class HistoryIndexTest {
               .filter(
                   row -> query.expandArrays() ? row.view().array() == null : !row.id().isElement())
               .sorted(Comparator.comparing(row -> row.toEntry().key()))
-              .map(
-                  row ->
-                      JobViews.merge(row.view(), latest.get(row.id().jobId().process(-1)).view()))
+              .map(row ->
+                  JobViews.merge(row.view(), latest.get(row.id().jobId().process(-1)).view()))
               .filter(query::matches)
               .map(JobView::id)
               .toList()

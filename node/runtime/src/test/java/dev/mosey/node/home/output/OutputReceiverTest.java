@@ -189,11 +189,10 @@ class OutputReceiverTest {
     long storedBytes = store.output().state(PROCESS_ID, 1).size();
 
     assertThat(storedBytes).isEqualTo(100 + 1_000);
-    ConditionWait.until(
-        () -> {
-          write(1, store.output().state(PROCESS_ID, 1).size(), "y");
-          return store.output().state(PROCESS_ID, 1).size() > storedBytes;
-        });
+    ConditionWait.until(() -> {
+      write(1, store.output().state(PROCESS_ID, 1).size(), "y");
+      return store.output().state(PROCESS_ID, 1).size() > storedBytes;
+    });
   }
 
   @Test

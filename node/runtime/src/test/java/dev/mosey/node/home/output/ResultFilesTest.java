@@ -74,14 +74,13 @@ class ResultFilesTest {
             TestSettings.withFetcher(
                 customizer.apply(dependencies),
                 (sources, blob) ->
-                    fetchGate.thenApply(
-                        ignored -> {
-                          try (InputStream bytes = hostBlobs.open(blob.sha256())) {
-                            return dependencies.blobs().put(bytes);
-                          } catch (IOException e) {
-                            throw new AssertionError(e);
-                          }
-                        })));
+                    fetchGate.thenApply(ignored -> {
+                      try (InputStream bytes = hostBlobs.open(blob.sha256())) {
+                        return dependencies.blobs().put(bytes);
+                      } catch (IOException e) {
+                        throw new AssertionError(e);
+                      }
+                    })));
   }
 
   private static ProcessId startJob(TestHome home, FakeHost host, JobSpec spec) {
@@ -115,11 +114,10 @@ class ResultFilesTest {
       assertThat(submitDirectory).isEmptyDirectory();
 
       fetchGate.complete(null);
-      ConditionWait.until(
-          () -> {
-            beta.report();
-            return home.stateOf(deferredTask.jobId()).equals("done");
-          });
+      ConditionWait.until(() -> {
+        beta.report();
+        return home.stateOf(deferredTask.jobId()).equals("done");
+      });
       assertThat(awaitHistoryRow(home, deferredTask))
           .returns(null, JobView::note)
           .returns(null, JobView::files);
@@ -149,11 +147,10 @@ class ResultFilesTest {
               JobView::note);
 
       Blob unreferencedBlob = home.store.blobs().put(new byte[] {1, 2, 3});
-      ConditionWait.until(
-          () -> {
-            home.submit(spec("true"));
-            return !home.store.blobs().has(unreferencedBlob.sha256());
-          });
+      ConditionWait.until(() -> {
+        home.submit(spec("true"));
+        return !home.store.blobs().has(unreferencedBlob.sha256());
+      });
       assertThat(home.store.blobs().has(resultImage.blob().sha256())).isTrue();
     }
   }

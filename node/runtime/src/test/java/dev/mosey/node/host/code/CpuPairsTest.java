@@ -116,11 +116,8 @@ class CpuPairsTest {
     List<String> sources =
         use.sources().stream()
             .skip(1)
-            .map(
-                source ->
-                    source.name()
-                        + ": "
-                        + CpuFeatures.describe(source.features() & ~CpuFeatures.BASIC))
+            .map(source ->
+                source.name() + ": " + CpuFeatures.describe(source.features() & ~CpuFeatures.BASIC))
             .toList();
     System.out.printf("%s: %d of 110 pairs %s%n", program, pairs, sources);
     return pairs;

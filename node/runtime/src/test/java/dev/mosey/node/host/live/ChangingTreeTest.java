@@ -28,11 +28,10 @@ class ChangingTreeTest {
   @Test
   void directorySizeCountsFilesAfterVanishedOne() throws Exception {
     DirectorySize size = new DirectorySize(() -> Stream.of(directory), Runnable::run);
-    assertUnaffected(
-        () -> {
-          size.refresh();
-          return size.bytes();
-        });
+    assertUnaffected(() -> {
+      size.refresh();
+      return size.bytes();
+    });
     assertThat(size.bytes()).isEqualTo(STABLE_FILES);
   }
 
@@ -43,13 +42,12 @@ class ChangingTreeTest {
     Object expected = measurement.call();
     AtomicBoolean isDone = new AtomicBoolean();
     FutureTask<Object> changes =
-        new FutureTask<>(
-            () -> {
-              while (!isDone.get()) {
-                createAndDeleteFiles();
-              }
-              return true;
-            });
+        new FutureTask<>(() -> {
+          while (!isDone.get()) {
+            createAndDeleteFiles();
+          }
+          return true;
+        });
     Thread.ofPlatform().start(changes);
     try {
       for (int round = 0; round < ROUNDS; round++) {

@@ -35,11 +35,10 @@ class OutboxTest {
     outbox.acknowledge(1, 10, false, 2);
     assertThat(outbox.pollMessages(2))
         .singleElement()
-        .satisfies(
-            chunk -> {
-              assertThat(chunk.offset()).isEqualTo(10);
-              assertThat(chunk.bytes()).hasSize(12);
-            });
+        .satisfies(chunk -> {
+          assertThat(chunk.offset()).isEqualTo(10);
+          assertThat(chunk.bytes()).hasSize(12);
+        });
   }
 
   @Test

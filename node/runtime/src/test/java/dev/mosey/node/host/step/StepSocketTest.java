@@ -45,11 +45,10 @@ class StepSocketTest {
     }
     List<String> lines = new CopyOnWriteArrayList<>();
     StepRelay relay =
-        new StepRelay(
-            (node, line) -> {
-              lines.add(node + " " + line);
-              return null;
-            });
+        new StepRelay((node, line) -> {
+          lines.add(node + " " + line);
+          return null;
+        });
     try (StepSocket socket = new StepSocket(path, directory, relay, () -> request -> request)) {
       socket.open();
       for (String attempt : List.of("alpha.1-1", "alpha.2-1", "alpha.3-1", "./alpha.1-1")) {

@@ -100,15 +100,14 @@ class SnapshotStoreTest {
       Socket client = new Socket(listener.getInetAddress(), listener.getLocalPort());
       Socket server = listener.accept();
       Thread.ofPlatform()
-          .start(
-              () -> {
-                try (server) {
-                  new SnapshotTransfer(home, system, parts(home))
-                      .serve(line, server.getInputStream(), server.getOutputStream());
-                } catch (IOException e) {
-                  // The client reports the failure.
-                }
-              });
+          .start(() -> {
+            try (server) {
+              new SnapshotTransfer(home, system, parts(home))
+                  .serve(line, server.getInputStream(), server.getOutputStream());
+            } catch (IOException e) {
+              // The client reports the failure.
+            }
+          });
       assertThat(client.getInputStream().readNBytes(3)).asString().isEqualTo("OK\n");
       InputStream in =
           new FilterInputStream(client.getInputStream()) {

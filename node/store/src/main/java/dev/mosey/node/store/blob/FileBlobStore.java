@@ -155,7 +155,7 @@ public final class FileBlobStore implements BlobStore {
 
   @Override
   public Blob put(InputStream in) throws IOException {
-    return put(in, unused -> {});
+    return put(in, _ -> {});
   }
 
   @Override

@@ -74,11 +74,10 @@ public final class BackgroundWriter {
     if (!isRetryScheduled) {
       isRetryScheduled = true;
       CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, executor)
-          .execute(
-              () -> {
-                isRetryScheduled = false;
-                flush();
-              });
+          .execute(() -> {
+            isRetryScheduled = false;
+            flush();
+          });
     }
   }
 }

@@ -215,12 +215,11 @@ public final class DataDirectory implements AutoCloseable {
   public static NodeName nameOf(Path path) {
     return identityOf(path)
         .map(DataDirectoryIdentity::name)
-        .orElseThrow(
-            () ->
-                StoreException.refused(
-                    path + " is not a Mosey data directory",
-                    "specify a directory that contains the file 'identity' and the directory"
-                        + " 'books'"));
+        .orElseThrow(() ->
+            StoreException.refused(
+                path + " is not a Mosey data directory",
+                "specify a directory that contains the file 'identity' and the directory"
+                    + " 'books'"));
   }
 
   static Optional<DataDirectoryIdentity> identityOf(Path path) {

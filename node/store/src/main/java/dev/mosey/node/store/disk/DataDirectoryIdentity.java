@@ -63,13 +63,12 @@ public record DataDirectoryIdentity(
   public static DataDirectoryIdentity parse(String text, String file) {
     Map<String, String> fields = new HashMap<>();
     text.lines()
-        .forEach(
-            line -> {
-              int separatorIndex = line.indexOf('=');
-              if (separatorIndex > 0) {
-                fields.put(line.substring(0, separatorIndex), line.substring(separatorIndex + 1));
-              }
-            });
+        .forEach(line -> {
+          int separatorIndex = line.indexOf('=');
+          if (separatorIndex > 0) {
+            fields.put(line.substring(0, separatorIndex), line.substring(separatorIndex + 1));
+          }
+        });
     try {
       String storeId = fields.getOrDefault("store", "");
       if (!storeId.matches("[0-9a-f]{16}")) {

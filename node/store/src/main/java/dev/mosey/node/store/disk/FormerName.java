@@ -30,13 +30,11 @@ public final class FormerName {
           .filter(Files::isDirectory)
           .flatMap(directory -> candidate(directory, machine).stream())
           .filter(candidate -> candidate.directory().endsWith(candidate.identity().name().value()))
-          .filter(
-              candidate ->
-                  candidate.isRecorded()
-                      || !Files.exists(defaultDirectory) && !wasStartedByName(candidate))
-          .filter(
-              candidate ->
-                  candidate.directory().equals(defaultDirectory) || !isInUse(candidate.directory()))
+          .filter(candidate ->
+              candidate.isRecorded()
+                  || !Files.exists(defaultDirectory) && !wasStartedByName(candidate))
+          .filter(candidate ->
+              candidate.directory().equals(defaultDirectory) || !isInUse(candidate.directory()))
           .max(
               Comparator.comparing(Candidate::isRecorded)
                   .thenComparingLong(candidate -> candidate.identity().session()))
@@ -55,9 +53,8 @@ public final class FormerName {
         return Optional.empty();
       }
       return DataDirectory.identityOf(directory)
-          .filter(
-              identity ->
-                  identity.location().map(DataDirectory.locationOf(directory)::equals).orElse(true))
+          .filter(identity ->
+              identity.location().map(DataDirectory.locationOf(directory)::equals).orElse(true))
           .map(identity -> new Candidate(directory, identity, recorded.isPresent()));
     } catch (StoreException unreadable) {
       return Optional.empty();

@@ -11,16 +11,15 @@ final class Futures {
 
   static <T> Future<T> toScala(CompletableFuture<? extends T> future) {
     Promise<T> promise = scala.concurrent.Promise$.MODULE$.apply();
-    future.whenComplete(
-        (value, failure) -> {
-          if (failure == null) {
-            promise.success(value);
-          } else if (failure instanceof CompletionException && failure.getCause() != null) {
-            promise.failure(failure.getCause());
-          } else {
-            promise.failure(failure);
-          }
-        });
+    future.whenComplete((value, failure) -> {
+      if (failure == null) {
+        promise.success(value);
+      } else if (failure instanceof CompletionException && failure.getCause() != null) {
+        promise.failure(failure.getCause());
+      } else {
+        promise.failure(failure);
+      }
+    });
     return promise.future();
   }
 }

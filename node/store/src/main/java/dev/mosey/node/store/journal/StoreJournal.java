@@ -54,7 +54,7 @@ public class StoreJournal extends AsyncWriteJournal {
         rejections.add(Optional.of(e));
       }
     }
-    return Futures.toScala(commitWhenSpaceAllows(commit).thenApply(unused -> rejections));
+    return Futures.toScala(commitWhenSpaceAllows(commit).thenApply(_ -> rejections));
   }
 
   /** Waits out a full disk, because a home whose write has failed renews no leases. */
@@ -64,12 +64,11 @@ public class StoreJournal extends AsyncWriteJournal {
     }
     return store
         .commit(commit)
-        .exceptionallyCompose(
-            failure ->
-                isRefusedForSpace(failure)
-                    ? CompletableFuture.completedFuture(commit)
-                        .thenComposeAsync(this::commitWhenSpaceAllows, RETRY_DELAY)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            isRefusedForSpace(failure)
+                ? CompletableFuture.completedFuture(commit)
+                    .thenComposeAsync(this::commitWhenSpaceAllows, RETRY_DELAY)
+                : CompletableFuture.failedFuture(failure));
   }
 
   private static boolean isRefusedForSpace(Throwable failure) {
@@ -96,18 +95,15 @@ public class StoreJournal extends AsyncWriteJournal {
     CompletableFuture<Void> deletion =
         store
             .readAfterWrites(() -> highestSequenceNumber(prefix))
-            .thenCompose(
-                highest -> {
-                  long to = Math.min(toSequenceNumber, highest);
-                  byte[] marker = ByteBuffer.allocate(Long.BYTES).putLong(highest).array();
-                  return store.commit(
-                      new Commit()
-                          .put(Family.META, markerKey(prefix), marker)
-                          .deleteRange(
-                              Family.EVENTS,
-                              prefix,
-                              RowKeys.numbered(prefix, Math.max(0, to) + 1)));
-                });
+            .thenCompose(highest -> {
+              long to = Math.min(toSequenceNumber, highest);
+              byte[] marker = ByteBuffer.allocate(Long.BYTES).putLong(highest).array();
+              return store.commit(
+                  new Commit()
+                      .put(Family.META, markerKey(prefix), marker)
+                      .deleteRange(
+                          Family.EVENTS, prefix, RowKeys.numbered(prefix, Math.max(0, to) + 1)));
+            });
     return Futures.toScala(deletion);
   }
 
@@ -155,18 +151,17 @@ public class StoreJournal extends AsyncWriteJournal {
     byte[] end =
         to == Long.MAX_VALUE ? RowKeys.upperBound(prefix) : RowKeys.numbered(prefix, to + 1);
     return Futures.toScala(
-        store.readAfterWrites(
-            () -> {
-              long[] remaining = new long[] {max};
-              store.scan(
-                  Family.EVENTS,
-                  first,
-                  end,
-                  (key, value) -> {
-                    replay.accept(serialization.deserialize(value, PersistentRepr.class).get());
-                    return --remaining[0] > 0;
-                  });
-              return null;
-            }));
+        store.readAfterWrites(() -> {
+          long[] remaining = new long[] {max};
+          store.scan(
+              Family.EVENTS,
+              first,
+              end,
+              (key, value) -> {
+                replay.accept(serialization.deserialize(value, PersistentRepr.class).get());
+                return --remaining[0] > 0;
+              });
+          return null;
+        }));
   }
 }

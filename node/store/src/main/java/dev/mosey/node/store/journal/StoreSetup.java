@@ -21,11 +21,10 @@ public final class StoreSetup extends Setup {
         .settings()
         .setup()
         .get(StoreSetup.class)
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "the actor system was created without a StoreSetup, which mosey.journal"
-                        + " requires"))
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "the actor system was created without a StoreSetup, which mosey.journal"
+                    + " requires"))
         .store;
   }
 }

@@ -196,14 +196,13 @@ final class Segment implements Closeable {
     out.writeLong(size);
     Map<String, Integer> homes = new HashMap<>();
     long end =
-        scan(
-            record -> {
-              try {
-                writeIndexEntry(out, record, homes);
-              } catch (IOException e) {
-                throw new IllegalStateException("unexpected I/O error writing a byte array", e);
-              }
-            });
+        scan(record -> {
+          try {
+            writeIndexEntry(out, record, homes);
+          } catch (IOException e) {
+            throw new IllegalStateException("unexpected I/O error writing a byte array", e);
+          }
+        });
     if (end < size) {
       throw corruption("length", end);
     }

@@ -341,13 +341,12 @@ public final class SegmentOutputStore implements OutputStore {
     } catch (IOException | RuntimeException e) {
       throw markBroken(e);
     }
-    withWriteLock(
-        () -> {
-          for (SegmentSnapshot snapshot : snapshots) {
-            snapshot.segment.markSynced(snapshot.size);
-          }
-          return syncedAppendCount = targetCount;
-        });
+    withWriteLock(() -> {
+      for (SegmentSnapshot snapshot : snapshots) {
+        snapshot.segment.markSynced(snapshot.size);
+      }
+      return syncedAppendCount = targetCount;
+    });
   }
 
   private long collectUnsynced(List<SegmentSnapshot> snapshots) {
@@ -364,17 +363,16 @@ public final class SegmentOutputStore implements OutputStore {
 
   /** Stops the store after a failed sync, because a retry cannot reveal what was lost. */
   private StoreException markBroken(Exception cause) {
-    return withWriteLock(
-        () ->
-            fatalError =
-                new StoreException(
-                    StoreException.Kind.BROKEN,
-                    "the output store in "
-                        + directory
-                        + " stopped accepting writes after an error: "
-                        + cause.getMessage(),
-                    "restart the node; no acknowledged data was lost",
-                    cause));
+    return withWriteLock(() ->
+        fatalError =
+            new StoreException(
+                StoreException.Kind.BROKEN,
+                "the output store in "
+                    + directory
+                    + " stopped accepting writes after an error: "
+                    + cause.getMessage(),
+                "restart the node; no acknowledged data was lost",
+                cause));
   }
 
   @Override
@@ -385,28 +383,26 @@ public final class SegmentOutputStore implements OutputStore {
       long from,
       int lastSeenIncarnation,
       int maxBytes) {
-    return withReadLock(
-        () -> {
-          StreamLog log = logOrEmpty(processId, stream);
-          try {
-            return OutputReader.read(
-                log,
-                attempt,
-                Math.min(from, log.lowestCutOffset(lastSeenIncarnation, attempt)),
-                maxBytes);
-          } catch (IOException e) {
-            throw StoreException.io("read output of " + processId + " in", directory, e);
-          }
-        });
+    return withReadLock(() -> {
+      StreamLog log = logOrEmpty(processId, stream);
+      try {
+        return OutputReader.read(
+            log,
+            attempt,
+            Math.min(from, log.lowestCutOffset(lastSeenIncarnation, attempt)),
+            maxBytes);
+      } catch (IOException e) {
+        throw StoreException.io("read output of " + processId + " in", directory, e);
+      }
+    });
   }
 
   @Override
   public StreamState state(ProcessId processId, int stream) {
-    return withReadLock(
-        () -> {
-          StreamLog log = logOrEmpty(processId, stream);
-          return new StreamState(log.size(), log.incarnation(), log.truncated(), log.cuts());
-        });
+    return withReadLock(() -> {
+      StreamLog log = logOrEmpty(processId, stream);
+      return new StreamState(log.size(), log.incarnation(), log.truncated(), log.cuts());
+    });
   }
 
   private interface LockedAction<T> {
@@ -475,12 +471,11 @@ public final class SegmentOutputStore implements OutputStore {
   private List<Segment> compactionCandidates() {
     double liveFraction =
         bytes() < settings.bytesMax() / 2 ? settings.compactBelow() : HALF_FULL_COMPACT_BELOW;
-    return withReadLock(
-        () ->
-            segments.values().stream()
-                .filter(segment -> segment.isIndexed())
-                .filter(segment -> segment.liveBytes() < segment.size() * liveFraction)
-                .toList());
+    return withReadLock(() ->
+        segments.values().stream()
+            .filter(segment -> segment.isIndexed())
+            .filter(segment -> segment.liveBytes() < segment.size() * liveFraction)
+            .toList());
   }
 
   /**
@@ -560,13 +555,10 @@ public final class SegmentOutputStore implements OutputStore {
     Files.createDirectories(target);
     sync();
     List<SegmentSnapshot> snapshots =
-        withReadLock(
-            () ->
-                segments.values().stream()
-                    .map(
-                        segment ->
-                            new SegmentSnapshot(segment, segment.size(), segment.isIndexed()))
-                    .toList());
+        withReadLock(() ->
+            segments.values().stream()
+                .map(segment -> new SegmentSnapshot(segment, segment.size(), segment.isIndexed()))
+                .toList());
     for (SegmentSnapshot snapshot : snapshots) {
       Path copy = Segment.fileOf(target, snapshot.segment.number());
       Files.copy(snapshot.segment.path(), copy);

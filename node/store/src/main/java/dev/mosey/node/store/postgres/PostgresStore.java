@@ -24,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
@@ -103,7 +102,7 @@ public final class PostgresStore implements BooksStore {
   }
 
   private void schedulePeriodically(Runnable task, long intervalMillis) {
-    ScheduledFuture<?> unused =
+    var _ =
         renewer.scheduleWithFixedDelay(task, intervalMillis, intervalMillis, TimeUnit.MILLISECONDS);
   }
 
@@ -234,12 +233,11 @@ public final class PostgresStore implements BooksStore {
     }
     try {
       lease.onRenewalCommitted(
-          database.execute(
-              connection -> {
-                WriterLease.Renewal renewal = lease.renew(connection, /* isWrite= */ false);
-                connection.commit();
-                return renewal;
-              }));
+          database.execute(connection -> {
+            WriterLease.Renewal renewal = lease.renew(connection, /* isWrite= */ false);
+            connection.commit();
+            return renewal;
+          }));
     } catch (SQLException e) {
       LOG.debug("event=right-not-renewed home={}", home, e);
     } catch (StoreException e) {
@@ -374,19 +372,18 @@ public final class PostgresStore implements BooksStore {
 
   @Override
   public Optional<byte[]> get(Family family, byte[] key) {
-    return readWithRetry(
-        connection -> {
-          try (PreparedStatement statement = connection.prepareStatement(GET)) {
-            statement.setString(1, home.value());
-            statement.setInt(2, family.code());
-            statement.setBytes(3, key);
-            try (ResultSet row = statement.executeQuery()) {
-              return row.next()
-                  ? Optional.of(verifyChecksum(family, key, row.getBytes(1)))
-                  : Optional.empty();
-            }
-          }
-        });
+    return readWithRetry(connection -> {
+      try (PreparedStatement statement = connection.prepareStatement(GET)) {
+        statement.setString(1, home.value());
+        statement.setInt(2, family.code());
+        statement.setBytes(3, key);
+        try (ResultSet row = statement.executeQuery()) {
+          return row.next()
+              ? Optional.of(verifyChecksum(family, key, row.getBytes(1)))
+              : Optional.empty();
+        }
+      }
+    });
   }
 
   private record Entry(byte[] key, byte[] value) {}
@@ -442,20 +439,19 @@ public final class PostgresStore implements BooksStore {
    * connection failure.
    */
   private List<Entry> readPage(Family family, byte[] from, byte[] to, String order, int limit) {
-    return readWithRetry(
-        connection -> {
-          try (PreparedStatement statement =
-              connection.prepareStatement(SCAN + order + " limit " + limit)) {
-            bind(statement, family, from, to);
-            List<Entry> page = new ArrayList<>();
-            try (ResultSet row = statement.executeQuery()) {
-              while (row.next()) {
-                page.add(new Entry(row.getBytes(1), row.getBytes(2)));
-              }
-            }
-            return page;
+    return readWithRetry(connection -> {
+      try (PreparedStatement statement =
+          connection.prepareStatement(SCAN + order + " limit " + limit)) {
+        bind(statement, family, from, to);
+        List<Entry> page = new ArrayList<>();
+        try (ResultSet row = statement.executeQuery()) {
+          while (row.next()) {
+            page.add(new Entry(row.getBytes(1), row.getBytes(2)));
           }
-        });
+        }
+        return page;
+      }
+    });
   }
 
   private byte[] verifyChecksum(Family family, byte[] key, byte[] storedValue) {
@@ -472,7 +468,7 @@ public final class PostgresStore implements BooksStore {
 
   @Override
   public <T> CompletableFuture<T> readAfterWrites(Supplier<T> read) {
-    return barrier().thenApplyAsync(unused -> read.get(), readers);
+    return barrier().thenApplyAsync(_ -> read.get(), readers);
   }
 
   @Override

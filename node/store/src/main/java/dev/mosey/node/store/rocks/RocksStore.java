@@ -136,17 +136,16 @@ public final class RocksStore implements BooksStore {
 
   @Override
   public Optional<byte[]> get(Family family, byte[] key) {
-    return whileOpen(
-        () -> {
-          try {
-            byte[] storedValue = database.get(handles.get(family), readOptions, key);
-            return storedValue == null
-                ? Optional.empty()
-                : Optional.of(verifyChecksum(family, key, storedValue));
-          } catch (RocksDBException e) {
-            throw toStoreException(directory, e);
-          }
-        });
+    return whileOpen(() -> {
+      try {
+        byte[] storedValue = database.get(handles.get(family), readOptions, key);
+        return storedValue == null
+            ? Optional.empty()
+            : Optional.of(verifyChecksum(family, key, storedValue));
+      } catch (RocksDBException e) {
+        throw toStoreException(directory, e);
+      }
+    });
   }
 
   @Override
@@ -175,36 +174,35 @@ public final class RocksStore implements BooksStore {
     if (Arrays.compareUnsigned(from, to) >= 0) {
       return;
     }
-    whileOpen(
-        () -> {
-          try (Slice lowerBound = new Slice(from);
-              Slice upperBound = new Slice(to);
-              ReadOptions bounded =
-                  new ReadOptions(readOptions)
-                      .setIterateLowerBound(lowerBound)
-                      .setIterateUpperBound(upperBound);
-              RocksIterator iterator = database.newIterator(handles.get(family), bounded)) {
-            seek.apply(iterator);
-            while (iterator.isValid()) {
-              byte[] key = iterator.key();
-              if (!visitor.test(key, verifyChecksum(family, key, iterator.value()))) {
-                break;
-              }
-              step.apply(iterator);
-            }
-            // A corrupt block invalidates the iterator, which would otherwise look like the end of
-            // the data.
-            iterator.status();
-            return null;
-          } catch (RocksDBException e) {
-            throw toStoreException(directory, e);
+    whileOpen(() -> {
+      try (Slice lowerBound = new Slice(from);
+          Slice upperBound = new Slice(to);
+          ReadOptions bounded =
+              new ReadOptions(readOptions)
+                  .setIterateLowerBound(lowerBound)
+                  .setIterateUpperBound(upperBound);
+          RocksIterator iterator = database.newIterator(handles.get(family), bounded)) {
+        seek.apply(iterator);
+        while (iterator.isValid()) {
+          byte[] key = iterator.key();
+          if (!visitor.test(key, verifyChecksum(family, key, iterator.value()))) {
+            break;
           }
-        });
+          step.apply(iterator);
+        }
+        // A corrupt block invalidates the iterator, which would otherwise look like the end of
+        // the data.
+        iterator.status();
+        return null;
+      } catch (RocksDBException e) {
+        throw toStoreException(directory, e);
+      }
+    });
   }
 
   @Override
   public <T> CompletableFuture<T> readAfterWrites(Supplier<T> read) {
-    return barrier().thenApplyAsync(unused -> read.get(), readers);
+    return barrier().thenApplyAsync(_ -> read.get(), readers);
   }
 
   @Override
@@ -220,28 +218,26 @@ public final class RocksStore implements BooksStore {
 
   /** Flushes the memtables to table files. */
   public void flush() {
-    whileOpen(
-        () -> {
-          try (FlushOptions flushOptions = new FlushOptions().setWaitForFlush(true)) {
-            database.flush(flushOptions, List.copyOf(handles.values()));
-            return null;
-          } catch (RocksDBException e) {
-            throw toStoreException(directory, e);
-          }
-        });
+    whileOpen(() -> {
+      try (FlushOptions flushOptions = new FlushOptions().setWaitForFlush(true)) {
+        database.flush(flushOptions, List.copyOf(handles.values()));
+        return null;
+      } catch (RocksDBException e) {
+        throw toStoreException(directory, e);
+      }
+    });
   }
 
   /** Writes a consistent copy into a directory that must not exist yet. */
   public void checkpoint(Path target) {
-    whileOpen(
-        () -> {
-          try (Checkpoint checkpoint = Checkpoint.create(database)) {
-            checkpoint.createCheckpoint(target.toString());
-            return null;
-          } catch (RocksDBException e) {
-            throw toStoreException(target, e);
-          }
-        });
+    whileOpen(() -> {
+      try (Checkpoint checkpoint = Checkpoint.create(database)) {
+        checkpoint.createCheckpoint(target.toString());
+        return null;
+      } catch (RocksDBException e) {
+        throw toStoreException(target, e);
+      }
+    });
   }
 
   /** Returns the number of write-ahead log syncs, or 0 if statistics are disabled. */

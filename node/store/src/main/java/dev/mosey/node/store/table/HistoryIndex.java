@@ -172,26 +172,24 @@ public final class HistoryIndex {
       ProcessId id = entry.processId();
       IndexedFields.of(entry)
           .filter(fields -> isCovered.test(id))
-          .ifPresent(
-              fields -> {
-                keysOf(entry, fields).forEach(key -> commit.delete(Family.HISTORY, key));
-                if (id.isElement()) {
-                  changedTotals.put(id.job(), totalsOf(id.job()).minus(fields));
-                }
-              });
+          .ifPresent(fields -> {
+            keysOf(entry, fields).forEach(key -> commit.delete(Family.HISTORY, key));
+            if (id.isElement()) {
+              changedTotals.put(id.job(), totalsOf(id.job()).minus(fields));
+            }
+          });
     }
 
     /** Removes an entry that leaves the history. */
     void prune(HistoryStore.Entry entry) {
       IndexedFields.of(entry)
-          .ifPresent(
-              fields -> {
-                keysOf(entry, fields).forEach(key -> commit.delete(Family.HISTORY, key));
-                numberKey(entry, fields).ifPresent(key -> commit.delete(Family.HISTORY, key));
-                if (fields.tasks() != null) {
-                  commit.delete(Family.HISTORY, key(TOTALS, entry.processId().job()));
-                }
-              });
+          .ifPresent(fields -> {
+            keysOf(entry, fields).forEach(key -> commit.delete(Family.HISTORY, key));
+            numberKey(entry, fields).ifPresent(key -> commit.delete(Family.HISTORY, key));
+            if (fields.tasks() != null) {
+              commit.delete(Family.HISTORY, key(TOTALS, entry.processId().job()));
+            }
+          });
     }
 
     /** Adds the changed totals to the commit. Must be called last. */

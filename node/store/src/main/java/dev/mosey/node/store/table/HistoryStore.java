@@ -87,13 +87,12 @@ public final class HistoryStore {
     this.index = new HistoryIndex(store, prefix);
     store
         .get(Family.META, positionKey)
-        .ifPresent(
-            value -> {
-              ByteBuffer buffer = ByteBuffer.wrap(value);
-              position = buffer.getLong();
-              count = buffer.getLong();
-              indexedBelow = indexProgress(value);
-            });
+        .ifPresent(value -> {
+          ByteBuffer buffer = ByteBuffer.wrap(value);
+          position = buffer.getLong();
+          count = buffer.getLong();
+          indexedBelow = indexProgress(value);
+        });
   }
 
   private static HistoryKey indexProgress(byte[] positionRecord) {
@@ -337,7 +336,7 @@ public final class HistoryStore {
       savePosition(commit);
       long batchCount = deleted;
       CompletableFuture<Void> future = store.commit(commit);
-      total = total.thenCombine(future, (sum, unused) -> sum + batchCount);
+      total = total.thenCombine(future, (sum, _) -> sum + batchCount);
       future.join();
     }
     return total;

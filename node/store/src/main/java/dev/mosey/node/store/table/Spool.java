@@ -134,11 +134,10 @@ public final class Spool {
     commit.put(Family.SPOOL, RowKeys.numbered(PREFIX, entry.number()), encode(entry));
     return store
         .commit(commit)
-        .handle(
-            (unused, failure) -> {
-              onCommitCompleted(entry.number(), failure);
-              return entry.number();
-            });
+        .handle((_, failure) -> {
+          onCommitCompleted(entry.number(), failure);
+          return entry.number();
+        });
   }
 
   private synchronized void onCommitCompleted(long number, Throwable failure) {
@@ -204,13 +203,13 @@ public final class Spool {
    * once the removal is durable.
    */
   public CompletableFuture<Void> acknowledge(Collection<Long> numbers) {
-    return removeIf(candidate -> numbers.contains(candidate), unused -> true);
+    return removeIf(candidate -> numbers.contains(candidate), _ -> true);
   }
 
   /** Removes a task's entries up to and including the given attempt. */
   public CompletableFuture<Void> acknowledge(ProcessId processId, int incarnation) {
     return removeIf(
-        unused -> true,
+        _ -> true,
         candidate ->
             candidate.processId().equals(processId) && candidate.incarnation() <= incarnation);
   }

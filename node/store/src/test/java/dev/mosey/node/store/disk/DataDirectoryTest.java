@@ -140,10 +140,8 @@ class DataDirectoryTest {
   @ParameterizedTest
   @ValueSource(strings = {"nfs", "nfs4", "cifs", "smb3", "fuse.sshfs", "9p", "ceph", "glusterfs"})
   void rejectsNetworkFileSystem(String type) {
-    assertThatThrownBy(
-            () ->
-                DataDirectory.open(
-                    parent.resolve("data"), ALPHA, SPACE, new Random(1), path -> type))
+    assertThatThrownBy(() ->
+            DataDirectory.open(parent.resolve("data"), ALPHA, SPACE, new Random(1), path -> type))
         .isInstanceOf(StoreException.class)
         .hasMessageContaining("is on a network file system (" + type + ")");
     assertThat(parent.resolve("data/identity")).doesNotExist();
@@ -152,10 +150,8 @@ class DataDirectoryTest {
   @Test
   void rejectsDirectoryOfAnotherNode() {
     open().close();
-    assertThatThrownBy(
-            () ->
-                DataDirectory.open(
-                    parent.resolve("data"), NodeName.of("beta"), SPACE, new Random(1)))
+    assertThatThrownBy(() ->
+            DataDirectory.open(parent.resolve("data"), NodeName.of("beta"), SPACE, new Random(1)))
         .hasMessageContaining("belongs to node alpha, not to beta");
   }
 

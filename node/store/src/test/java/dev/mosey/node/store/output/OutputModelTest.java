@@ -223,11 +223,8 @@ class OutputModelTest {
       assertThat(state.incarnation()).isEqualTo(expected.incarnation);
       assertThat(state.truncated()).isEqualTo(expected.isTruncated);
       assertThat(read(processId, Integer.MAX_VALUE, stream)).isEqualTo(expected.bytes);
-      expected.attempts.forEach(
-          (attempt, bytes) ->
-              assertThat(read(processId, attempt, stream))
-                  .as("attempt %d", attempt)
-                  .isEqualTo(bytes));
+      expected.attempts.forEach((attempt, bytes) ->
+          assertThat(read(processId, attempt, stream)).as("attempt %d", attempt).isEqualTo(bytes));
     }
     assertThat(store.processes()).doesNotContain(processId(9));
   }

@@ -263,18 +263,17 @@ class OutputStoreTest {
       AtomicReference<Throwable> failure = new AtomicReference<>();
       Thread worker =
           Thread.ofPlatform()
-              .start(
-                  () -> {
-                    try {
-                      for (int i = 0; i < 300; i++) {
-                        store.append(PROCESS_ID, 1, STDOUT, i * 100L, new byte[100]);
-                        store.sync();
-                        store.read(PROCESS_ID, STDOUT, 0, 10_000);
-                      }
-                    } catch (RuntimeException e) {
-                      failure.set(e);
-                    }
-                  });
+              .start(() -> {
+                try {
+                  for (int i = 0; i < 300; i++) {
+                    store.append(PROCESS_ID, 1, STDOUT, i * 100L, new byte[100]);
+                    store.sync();
+                    store.read(PROCESS_ID, STDOUT, 0, 10_000);
+                  }
+                } catch (RuntimeException e) {
+                  failure.set(e);
+                }
+              });
       while (worker.isAlive()) {
         worker.interrupt();
       }

@@ -223,16 +223,15 @@ class PostgresStoreTest {
     List<Long> ackedNumbers = new ArrayList<>();
     AtomicBoolean shouldStop = new AtomicBoolean();
     CompletableFuture<Void> writerFuture =
-        CompletableFuture.runAsync(
-            () -> {
-              for (long number = 1; !shouldStop.get(); number++) {
-                store.commit(event(number)).join();
-                synchronized (ackedNumbers) {
-                  ackedNumbers.add(number);
-                  ackedNumbers.notifyAll();
-                }
-              }
-            });
+        CompletableFuture.runAsync(() -> {
+          for (long number = 1; !shouldStop.get(); number++) {
+            store.commit(event(number)).join();
+            synchronized (ackedNumbers) {
+              ackedNumbers.add(number);
+              ackedNumbers.notifyAll();
+            }
+          }
+        });
     for (int crashes = 0; crashes < 2; crashes++) {
       awaitMoreAcks(ackedNumbers, 100);
       server.crash();

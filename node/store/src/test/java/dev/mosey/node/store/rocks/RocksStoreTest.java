@@ -125,7 +125,7 @@ class RocksStoreTest {
   void readAfterBarrierSeesEarlierCommits() {
     try (RocksStore store = open()) {
       for (int i = 1; i <= 1000; i++) {
-        CompletableFuture<Void> unused = store.commit(event(i));
+        var _ = store.commit(event(i));
       }
       assertThat(store.readAfterWrites(() -> scanNumbers(store, 0, 2000, false)).join())
           .hasSize(1000);

@@ -44,8 +44,9 @@ static int is_traced(void) {
   return size > 0 && !strstr(status, "TracerPid:\t0");
 }
 
+/* A process is also traced, for a moment, before a departure that does not take place. */
 static void leave(void) {
-  while (getenv("MOSEY_SPREAD_FORCE") && !is_traced()) compute(1000000);
+  for (int sightings = 0; getenv("MOSEY_SPREAD_FORCE") && sightings < 3; sightings = is_traced() ? sightings + 1 : 0) compute(1000000);
 }
 
 static void count_signal(int number) { signal_count += number > 0; }

@@ -137,6 +137,7 @@ class SubmitRulesTest {
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
+      quoteCharacter = '`',
       value = {
         "{'cwd':'/'} | no command",
         "{'command':[null],'cwd':'/'} | 'command' must not contain null",

@@ -115,7 +115,7 @@ public final class RocksStore implements BooksStore {
       return new RocksStore(directory, options, settings, space);
     } catch (RocksDBException e) {
       options.close();
-      throw toStoreException(directory, e);
+      throw TableCheck.findCorruption(directory, e).orElseGet(() -> toStoreException(directory, e));
     }
   }
 

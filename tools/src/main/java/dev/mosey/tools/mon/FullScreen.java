@@ -32,6 +32,7 @@ import org.jline.terminal.Terminal;
 import org.jline.terminal.TerminalBuilder;
 import org.jline.utils.NonBlocking;
 import org.jline.utils.NonBlockingReader;
+import org.jline.utils.Signals;
 
 /**
  * The event loop of the full-screen monitor. Background threads queue key presses, cluster updates
@@ -104,13 +105,14 @@ final class FullScreen {
   static int show(CommandContext context, ViewState initialView, double intervalSeconds) {
     // The exec provider runs stty, so the JVM needs no native access. Native signals would use the
     // system's default handlers, with which SIGINT exits immediately and leaves the terminal in raw
-    // mode.
+    // mode. The probe for grapheme clusters would leave a second reader that consumes key presses.
     try (Terminal terminal =
         TerminalBuilder.builder()
             .system(true)
             .provider("exec")
             .dumb(false)
             .nativeSignals(false)
+            .graphemeCluster(false)
             .build()) {
       new FullScreen(context, terminal, initialView, intervalSeconds).loop();
       return 0;
@@ -128,9 +130,10 @@ final class FullScreen {
     try {
       terminal.setAttributes(rawAttributes());
       write(ENTER_FULL_SCREEN);
-      terminal.handle(Terminal.Signal.WINCH, signal -> events.add(this::onResize));
-      terminal.handle(Terminal.Signal.CONT, signal -> events.add(this::resume));
-      terminal.handle(Terminal.Signal.TSTP, signal -> events.add(this::suspend));
+      // Terminal.handle does nothing on a terminal without native signals.
+      Signals.register("WINCH", () -> events.add(this::onResize));
+      Signals.register("CONT", () -> events.add(this::resume));
+      Signals.register("TSTP", () -> events.add(this::suspend));
       startDaemonThread("mon-keys", this::readKeys);
       startDaemonThread("mon-asks", this::pollCluster);
       startDaemonThread("mon-hears", this::followEvents);

@@ -175,20 +175,37 @@ public final class UsageTable {
   }
 
   /**
-   * Returns each user's running and pending work, summed over all other homes. For a home without
-   * an entry, the hosts' reports of its tasks count instead.
+   * Returns each user's running and pending work, summed over all other homes. A home's entry is
+   * missing or stale if it has failed, so its load is at least what the hosts report of its tasks.
    */
   public Map<String, UserLoad> remoteLoads() {
-    Map<String, UserLoad> totals = new TreeMap<>();
+    Map<NodeName, Map<String, UserLoad>> loadsByHome = new HashMap<>();
     for (HomeUse usage : usageByHome.values()) {
-      if (!usage.home().node().equals(self.node())) {
-        usage.loads().forEach((user, load) -> totals.merge(user, load, UserLoad::plus));
+      for (GuestLoad guests : usage.guests()) {
+        loadsByHome
+            .computeIfAbsent(guests.home(), _ -> new HashMap<>())
+            .merge(guests.user(), guests.load(), UserLoad::plus);
       }
-      usage.guests().stream()
-          .filter(guests -> !usageByHome.containsKey(guests.home()))
-          .forEach(guests -> totals.merge(guests.user(), guests.load(), UserLoad::plus));
+    }
+    usageByHome.forEach((home, usage) -> {
+      Map<String, UserLoad> loads = loadsByHome.computeIfAbsent(home, _ -> new HashMap<>());
+      usage.loads().forEach((user, load) -> loads.merge(user, load, UsageTable::max));
+    });
+    loadsByHome.remove(self.node());
+    Map<String, UserLoad> totals = new TreeMap<>();
+    for (Map<String, UserLoad> loads : loadsByHome.values()) {
+      loads.forEach((user, load) -> totals.merge(user, load, UserLoad::plus));
     }
     return totals;
+  }
+
+  private static UserLoad max(UserLoad a, UserLoad b) {
+    return new UserLoad(
+        Math.max(a.running(), b.running()),
+        Math.max(a.waiting(), b.waiting()),
+        Math.max(a.cores(), b.cores()),
+        Math.max(a.memoryMb(), b.memoryMb()),
+        Math.max(a.gpus(), b.gpus()));
   }
 
   /** Returns each user's usage, summed over all other homes. */

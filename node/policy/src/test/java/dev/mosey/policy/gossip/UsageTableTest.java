@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mosey.protocol.id.HostId;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.json.Json;
+import dev.mosey.protocol.wire.GuestLoad;
 import dev.mosey.protocol.wire.HomeUse;
 import dev.mosey.protocol.wire.UserLoad;
 import java.util.HashMap;
@@ -47,6 +48,28 @@ class UsageTableTest {
     beta.updateLocalUsage(Map.of(), Map.of());
     beta.window(random).forEach(alpha::merge);
     assertThat(alpha.remoteLoads()).as("beta has no tasks left").isEmpty();
+  }
+
+  @Test
+  void countsTasksThatOnlyTheirHostHasReported() {
+    UsageTable beta = new UsageTable(BETA);
+    beta.updateLocalGuests(
+        List.of(
+            new GuestLoad(GAMMA.node(), "ann", new UserLoad(2, 0, 2, 64)),
+            new GuestLoad(ALPHA.node(), "ann", new UserLoad(5, 0, 5, 0))));
+    UsageTable alpha = new UsageTable(ALPHA);
+    beta.window(random).forEach(alpha::merge);
+    assertThat(alpha.remoteLoads()).isEqualTo(Map.of("ann", new UserLoad(2, 0, 2, 64)));
+
+    alpha.merge(new HomeUse(GAMMA, 1, Map.of(), Map.of("ann", new UserLoad(1, 3, 1, 32))));
+    assertThat(alpha.remoteLoads())
+        .as("gamma failed before it reported its second task")
+        .isEqualTo(Map.of("ann", new UserLoad(2, 3, 2, 64)));
+
+    alpha.merge(new HomeUse(GAMMA, 2, Map.of(), Map.of("ann", new UserLoad(4, 0, 4, 128))));
+    assertThat(alpha.remoteLoads())
+        .as("no task counts twice")
+        .isEqualTo(Map.of("ann", new UserLoad(4, 0, 4, 128)));
   }
 
   @Test

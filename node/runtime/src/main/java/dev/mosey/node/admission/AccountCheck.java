@@ -16,8 +16,10 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.NullUnmarked;
 
 /** Warns at submission if nodes will refuse a job because of its user. */
+@NullUnmarked
 final class AccountCheck {
   private static final String ROUTE = "local/accounts/check";
   private static final int NODES_MAX = 16;

@@ -21,14 +21,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.NullMarked;
 
 /**
  * Finds what a job's shell code sources and activates, for {@link UserSoftware}. The code is not
  * run, so a word may stand for several values: a wrong guess costs only time, because tasks fetch
  * what they miss. Runs as the job's user; blocks.
  */
-@NullMarked
 final class Activations {
   private static final int DIRECTORIES_MAX = 50;
   private static final int LOOKUPS_MAX = 10_000;

@@ -15,7 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  * retries all pass the same two lists. For a stored job, an entry acts if its inputs have changed.
  * The home then checks the rules that depend on its other jobs, such as quotas.
  */
-@NullMarked
 public final class Admission {
   /**
    * How an entry depends on the submitter's files. This machine's files say nothing about a job

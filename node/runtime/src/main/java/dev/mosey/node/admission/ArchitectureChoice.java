@@ -12,10 +12,8 @@ import dev.mosey.protocol.job.OptionKey;
 import dev.mosey.protocol.job.Resources;
 import java.util.Collection;
 import java.util.List;
-import org.jspecify.annotations.NullMarked;
 
 /** Records in a new job the CPU architectures on which it may run. */
-@NullMarked
 final class ArchitectureChoice {
   private ArchitectureChoice() {}
 

@@ -9,12 +9,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Checks a command against the Linux limits on arguments and environment, so that a command that
  * could never start is rejected at submit time. A long command is wrapped in a script, which is
  * transferred like a file, to keep job records, lists and messages small.
  */
+@NullUnmarked
 public final class CommandArguments {
   /** The limit for one argument or variable: MAX_ARG_STRLEN minus the terminating NUL. */
   private static final int ARGUMENT_BYTES_MAX = 128 * 1024 - 1;

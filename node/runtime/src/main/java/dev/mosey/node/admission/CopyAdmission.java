@@ -30,11 +30,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** The step and the checks of {@link Admission} for jobs that work on a copy; blocks. */
-@NullMarked
 public final class CopyAdmission {
   private static final int UPSTREAM_MAX = 200;
 

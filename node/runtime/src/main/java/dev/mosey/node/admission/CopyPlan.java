@@ -20,11 +20,9 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the paths that a submission copies. Runs as the job's user; blocks. */
-@NullMarked
 final class CopyPlan {
   /** Many programs look in these for their own entry, which rarely exists. */
   private static final List<String> PROBED_IN_HOME =

@@ -17,11 +17,9 @@ import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** A job on its way through {@link Admission}, with the warnings for its user. Not thread-safe. */
-@NullMarked
 public final class Draft {
   /** The request that brought the job. */
   public enum Occasion {

@@ -38,11 +38,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** The step of {@link Admission} that decides what a job takes along to another home; blocks. */
-@NullMarked
 public final class HandoverPlanner {
 
   private final ExportPlanner planner;

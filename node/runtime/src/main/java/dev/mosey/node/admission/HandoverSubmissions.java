@@ -22,10 +22,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
-import org.jspecify.annotations.NullMarked;
 
 /** Sends a job's files and software to its home, and only then the job. */
-@NullMarked
 public final class HandoverSubmissions {
   private final HandoverService copies;
   private final LastHandovers last;

@@ -27,8 +27,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullUnmarked;
 
 /** Warns at submission if a job seems to need its user's ssh keys, groups or write access. */
+@NullUnmarked
 final class IdentityCheck {
   /** A path on a stalled mount does not delay the submission further. */
   private static final long TIMEOUT_SECONDS = TimeFactor.scale(3);

@@ -9,10 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
-import org.jspecify.annotations.NullMarked;
 
 /** Reads the patterns that a project keeps out of its copy. Runs as the job's user; blocks. */
-@NullMarked
 final class IgnoreFile {
   private static final String NAME = ".moseyignore";
   private static final int BYTES_MAX = 64 << 10;

@@ -10,11 +10,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** Tells a resubmitted job from one that has the same command but works on something else. */
-@NullMarked
 final class InputChecksum {
   /** Shells, terminals and logins set these, so they differ between two equal submissions. */
   private static final Pattern SESSION_VARIABLE =

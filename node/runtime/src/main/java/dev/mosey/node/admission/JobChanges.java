@@ -21,8 +21,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullUnmarked;
 
 /** The validated body of an update request. The fields have the same meaning as in a submission. */
+@NullUnmarked
 public final class JobChanges {
   private static final String MAX_RUNNING = "max_running";
   private static final String CURRENT_SOFTWARE = "current_software";

@@ -14,11 +14,9 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** The checks of {@link Admission} that need no I/O. A base is the stored job, or null. */
-@NullMarked
 final class JobChecks {
 
   private static final int NAMES_MAX = 5;

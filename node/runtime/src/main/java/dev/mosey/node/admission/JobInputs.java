@@ -18,13 +18,11 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a job's environment and scans its scripts, each at most once and only on demand; blocks.
  */
-@NullMarked
 final class JobInputs {
   /** A script on a stalled mount does not delay the request further. */
   private static final long SCAN_SECONDS = TimeFactor.scale(3);

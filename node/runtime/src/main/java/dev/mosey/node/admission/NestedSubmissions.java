@@ -21,12 +21,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Forwards a request that was made inside a job to the node whose files that job has mounted. Only
  * that node can check and export the new job's directory and write its output files, so it handles
  * the request like one from its own machine.
  */
+@NullUnmarked
 final class NestedSubmissions {
   private static final String ROUTE = "local/nested-jobs";
 

@@ -27,8 +27,10 @@ import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.NullUnmarked;
 
 /** Gives a submitted job the fewest nodes that its request allows and that can hold it. */
+@NullUnmarked
 final class NodeCounts {
   private static final int RANKS_MAX = 9_999_999;
 

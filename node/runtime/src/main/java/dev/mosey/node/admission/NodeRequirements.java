@@ -16,8 +16,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullUnmarked;
 
 /** Checks a job against the names, sizes and versions of the cluster's nodes. */
+@NullUnmarked
 final class NodeRequirements {
   private static final int NAMED_NODES_MAX = 20;
 

@@ -13,11 +13,13 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Warns at submission about output files without a directory. This is not an error, because the job
  * or one of its dependencies may create the directory.
  */
+@NullUnmarked
 final class OutputDirectoryCheck {
   private static final Pattern PLACEHOLDER = Pattern.compile("[%{\\\\]");
   private static final Pattern JOB_ID = Pattern.compile("(?<!%)%\\d*[AJj]");

@@ -22,8 +22,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullUnmarked;
 
 /** Warns at submission about paths that are neither exported nor shared with the job's hosts. */
+@NullUnmarked
 final class OutsidePathCheck {
 
   private static final int TASK_LIST_BYTES_MAX = 4 << 10;

@@ -14,8 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullUnmarked;
 
 /** Decides which placeholders of a submitted job are replaced. The home replaces them per task. */
+@NullUnmarked
 public final class PlaceholderRules {
   private PlaceholderRules() {}
 

@@ -14,8 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.NullUnmarked;
 
 /** Predicts the placement of a job that has not been submitted. */
+@NullUnmarked
 final class PlacementPreview {
   private PlacementPreview() {}
 

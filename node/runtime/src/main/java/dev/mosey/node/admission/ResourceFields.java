@@ -7,8 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.NullUnmarked;
 
 /** Validates the fields of a request that make up a task's {@link Resources}. */
+@NullUnmarked
 public final class ResourceFields {
   private ResourceFields() {}
 

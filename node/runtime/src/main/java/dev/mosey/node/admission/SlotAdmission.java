@@ -6,10 +6,8 @@ import dev.mosey.protocol.job.JobSpec;
 import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.MoveMode;
 import dev.mosey.protocol.job.Resources;
-import org.jspecify.annotations.NullMarked;
 
 /** Checks and completes the job that holds the slots of {@code mosrun --spread}. */
-@NullMarked
 final class SlotAdmission {
   private SlotAdmission() {}
 

@@ -42,12 +42,14 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.NullUnmarked;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Records in a new job which software it gets: a snapshot, or each host's with the facts to compare
  * it.
  */
+@NullUnmarked
 public final class SoftwareChoice {
 
   /** Each host computes the checksums of this many programs per job. */

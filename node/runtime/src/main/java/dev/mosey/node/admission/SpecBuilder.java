@@ -28,11 +28,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** Turns a submission into a job specification, and puts its large parts into the blob store. */
-@NullMarked
 public final class SpecBuilder {
   /** An internal parameter that clients cannot set. See {@link #withTaskList}. */
   private static final String TASK_LIST_PARAMETER = "lines";

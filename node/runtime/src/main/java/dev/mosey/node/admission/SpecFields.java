@@ -19,11 +19,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Validates the fields that submissions and updates have in common. Every method throws an {@link
  * ApiException} with a user-facing message for an invalid value.
  */
+@NullUnmarked
 public final class SpecFields {
   public static final int PRIORITY_MAX = 1_000_000;
   public static final int RETRIES_MAX = 1000;

@@ -19,8 +19,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.NullUnmarked;
 
 /** Resolves a submission's stable trees from its option, its environment and the tune. */
+@NullUnmarked
 final class StableChoice {
 
   private static final String VARIABLE = "MOSEY_STABLE";

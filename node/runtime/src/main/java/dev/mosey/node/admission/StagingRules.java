@@ -10,8 +10,10 @@ import java.nio.file.FileSystems;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.PatternSyntaxException;
+import org.jspecify.annotations.NullUnmarked;
 
 /** Validates the file staging and notification options of a submit request. */
+@NullUnmarked
 final class StagingRules {
   private static final int PATTERNS_MAX = 100;
   private static final int PATTERN_LENGTH_MAX = 250;

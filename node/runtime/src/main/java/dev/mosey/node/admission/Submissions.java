@@ -40,7 +40,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,7 +47,6 @@ import org.jspecify.annotations.Nullable;
  * node that is not a home redirects the client to one. The home fetches the blobs before it writes
  * to its journal, so an acknowledged job is entirely on the home's disk.
  */
-@NullMarked
 public final class Submissions {
   /** A job specification forwarded to its home. The node {@code from} has the job's blobs. */
   record ForwardedJob(NodeName from, JobSpec spec, boolean held) {}

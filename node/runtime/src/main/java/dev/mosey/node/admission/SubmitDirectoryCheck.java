@@ -30,8 +30,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Function;
+import org.jspecify.annotations.NullUnmarked;
 
 /** Restricts a submitted job to the nodes that share or can mount its working directory. */
+@NullUnmarked
 public final class SubmitDirectoryCheck {
   /**
    * The outcome for one job.

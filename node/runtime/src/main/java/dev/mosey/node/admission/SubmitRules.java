@@ -36,6 +36,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Validates a submit request and applies defaults to produce a job specification. Has no side
@@ -47,6 +48,7 @@ import java.util.Locale;
  * @param defaultMoveMode the default migration mode for commands
  * @param tunes the cluster's tunes; a lease set there overrides these defaults
  */
+@NullUnmarked
 public record SubmitRules(
     Duration leaseShort,
     Duration leaseLong,

@@ -6,8 +6,10 @@ import dev.mosey.protocol.job.Kind;
 import dev.mosey.protocol.job.Resources;
 import dev.mosey.protocol.job.SlurmSpec;
 import dev.mosey.protocol.job.ThreadVariables;
+import org.jspecify.annotations.NullUnmarked;
 
 /** Decides whether a job's tasks get {@link ThreadVariables}. */
+@NullUnmarked
 final class ThreadDefault {
   private ThreadDefault() {}
 

@@ -23,11 +23,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
-import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** Admits the changes that an update or a retry makes to a job of this home. */
-@NullMarked
 public final class Updates {
   /** The number of jobs that are searched for a dependency cycle that spans several homes. */
   private static final int CYCLE_SEARCH_MAX = 200;

@@ -11,10 +11,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Finds the paths outside its exports that a job is likely to use. Runs as the job's user; blocks.
  */
+@NullUnmarked
 final class UsedPaths {
   private static final int DIRECTORIES_MAX = 4;
   private static final int ENTRIES_MAX = 500;

@@ -11,13 +11,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.jspecify.annotations.NullMarked;
 
 /**
  * Reads the files from which {@link UserSoftware} and {@link Activations} learn what a job needs. A
  * missing or unreadable file counts as empty, as it would for the job. Blocks.
  */
-@NullMarked
 final class UserFiles {
   private static final int TEXT_BYTES_MAX = 1 << 20;
 

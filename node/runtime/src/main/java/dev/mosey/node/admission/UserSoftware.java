@@ -21,13 +21,11 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.jspecify.annotations.NullMarked;
 
 /**
  * Finds the environments, libraries and start-up files that a job's Python, R and shell would use.
  * The paths need not exist. Runs as the job's user; blocks.
  */
-@NullMarked
 final class UserSoftware {
   private static final List<String> IN_HOME =
       List.of(

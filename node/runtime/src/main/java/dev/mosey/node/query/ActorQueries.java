@@ -19,6 +19,7 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Sends queries to this node's actors. A future fails if the reply does not arrive in time.
@@ -26,6 +27,7 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
  * @param actors the actors to query
  * @param timeout how long to wait for a reply
  */
+@NullUnmarked
 public record ActorQueries(ActorSystem<?> system, NodeActors actors, Duration timeout) {
   public ActorQueries withTimeout(Duration newTimeout) {
     return new ActorQueries(system, actors, newTimeout);

@@ -39,11 +39,13 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Answers cluster-wide queries by querying each node, merging the results and listing the nodes
  * that did not respond.
  */
+@NullUnmarked
 public final class ClusterQueries {
   /** The number of typical list rows that fit into one unfragmented response between nodes. */
   private static final int ROWS_PER_CALL = 48;

@@ -43,11 +43,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Reads this node's home: active jobs from the job records, finished jobs from the history, and
  * output from the output store.
  */
+@NullUnmarked
 public final class HomeReader implements JobReader {
   static final String HISTORY_CURSOR_PREFIX = "h:";
 

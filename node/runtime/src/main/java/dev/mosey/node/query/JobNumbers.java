@@ -19,8 +19,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullUnmarked;
 
 /** Numbers new jobs, and replaces each {@link JobNumber} in a request with the job's ID. */
+@NullUnmarked
 public final class JobNumbers {
   private static final List<String> DEPENDENCY_FIELDS =
       List.of("after", "after_any", "after_each", "after_not_ok", "after_start");

@@ -9,8 +9,10 @@ import java.time.format.DateTimeParseException;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.NullUnmarked;
 
 /** Parses the query parameters of a job listing. */
+@NullUnmarked
 public final class JobQueries {
   /** The maximum page size. */
   private static final int LIMIT_MAX = 10_000;

@@ -16,8 +16,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.NullUnmarked;
 
 /** The gateway's read access to the active and finished jobs of the local home. */
+@NullUnmarked
 public interface JobReader {
   /** Finds a task by array index, or the whole job if {@code taskIndex} is -1. */
   CompletableFuture<Optional<JobView>> find(JobId job, int taskIndex);

@@ -5,6 +5,7 @@ import dev.mosey.node.host.ProcessHost;
 import dev.mosey.node.load.LoadMonitor;
 import dev.mosey.node.schedule.Scheduler;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * The actors that the gateway queries.
@@ -14,6 +15,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * @param loadMonitor tracks loads and tunes
  * @param host runs tasks
  */
+@NullUnmarked
 public record NodeActors(
     ActorRef<Home.Command> home,
     ActorRef<Scheduler.Command> scheduler,

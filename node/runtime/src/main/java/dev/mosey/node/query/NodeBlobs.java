@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Access to this node's blobs.
@@ -16,6 +17,7 @@ import java.nio.charset.StandardCharsets;
  * @param fetcher copies blobs from other nodes into the local store
  * @param directoryLimits the size limits for a directory that is transferred between nodes
  */
+@NullUnmarked
 public record NodeBlobs(
     BlobStore store, BlobFetcher fetcher, DirectoryImage.Bounds directoryLimits) {
   public boolean has(Blob blob) {

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.IntFunction;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Reads a list from each node, in pages that fit into a response between nodes. Entries may be
@@ -24,6 +25,7 @@ import java.util.function.IntFunction;
  * @param request the request for a route that calls {@link #servePage}
  * @param pageSize the number of entries per call. Older nodes serve only the first page
  */
+@NullUnmarked
 public record NodeLists<T>(
     ClusterQueries cluster, ApiRequest request, Class<T[]> type, int pageSize) {
   /**

@@ -3,6 +3,7 @@ package dev.mosey.node.query;
 import dev.mosey.node.route.ApiException;
 import dev.mosey.node.route.ApiRequest;
 import dev.mosey.node.route.OutputPart;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Selects a chunk of a task's output.
@@ -15,6 +16,7 @@ import dev.mosey.node.route.OutputPart;
  * @param attempt the attempt whose output to read, including truncated parts; 0 for the current
  *     output
  */
+@NullUnmarked
 public record OutputQuery(int stream, long offset, int lastSeenAttempt, int maxBytes, int attempt) {
   private static final int OUTPUT_BYTES_MAX = 32 * 1024;
 

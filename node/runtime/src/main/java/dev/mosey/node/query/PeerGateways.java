@@ -19,11 +19,13 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Calls the gateways of other nodes, so that any node can answer for the whole cluster. A call is
  * sent only once; if its outcome is unknown, the client retries with the same idempotency key.
  */
+@NullUnmarked
 public final class PeerGateways {
 
   private static final String TOO_LARGE = "too_large";

@@ -7,12 +7,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Waits for a task to reach a condition. A task of the local home is queried again whenever the
  * home reports a change. A task of another home is polled at a quarter of the time waited so far,
  * so that quick changes are seen promptly and long waits are cheap.
  */
+@NullUnmarked
 public final class ProcessFollower {
   private static final long POLL_MIN_NANOS = Duration.ofMillis(4).toNanos();
   private static final long POLL_MAX_NANOS = Duration.ofMillis(100).toNanos();

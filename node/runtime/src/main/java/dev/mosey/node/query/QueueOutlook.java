@@ -28,12 +28,14 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Corrects the views of queued jobs that wait for more than free capacity. The home does not know
  * the nodes' sizes, labels and software, so it gives every queued job a position and an estimated
  * start time.
  */
+@NullUnmarked
 final class QueueOutlook {
   private static final int OBSTACLES_MAX = 3;
 

@@ -18,11 +18,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Tells the other nodes that a daemon is about to restart, so that their clients wait for it.
  * Thread-safe.
  */
+@NullUnmarked
 public final class RestartNotices {
   private static final String PATH = "local/restart";
   private static final long SEND_TIMEOUT_MILLIS = 2_000;

@@ -37,11 +37,13 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Builds the explanations for {@code mosq why}: why a task is pending, is not migrating or has
  * migrated, with the values behind the decision. Has no side effects.
  */
+@NullUnmarked
 public final class TaskExplainer {
   /**
    * The tolerance for matching a migration to its ledger entry. It covers clock skew between home

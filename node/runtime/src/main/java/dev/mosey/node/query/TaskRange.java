@@ -8,6 +8,7 @@ import dev.mosey.protocol.job.ArraySpec;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Consecutive array tasks in the same state. Ranges let an array of ten thousand tasks fit into one
@@ -16,6 +17,7 @@ import java.util.Map;
  * @param tasks the indices, such as {@code 1-9}, {@code 1-9:2} or {@code 12}
  * @param state the name of a {@link State}
  */
+@NullUnmarked
 public record TaskRange(String tasks, String state) {
   private static final int PAGE_SIZE = 1000;
 

@@ -6,6 +6,7 @@ import dev.mosey.protocol.id.JobId;
 import dev.mosey.protocol.id.ProcessId;
 import dev.mosey.protocol.job.ArraySpec;
 import java.util.List;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * The tasks selected by an ID in a request path: a whole job ({@code alpha.17}), one array task
@@ -15,6 +16,7 @@ import java.util.List;
  * @param first the smallest array index, or -1 for the whole job
  * @param last the largest array index, or -1 for the whole job
  */
+@NullUnmarked
 public record TaskSelection(JobId job, int first, int last) {
   /**
    * Parses an ID.

@@ -17,6 +17,7 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.NullUnmarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +26,7 @@ import org.slf4j.LoggerFactory;
  * tasks are retained until the size limit is reached. After a restart, the histories are restored
  * as of the last flush.
  */
+@NullUnmarked
 public final class TaskUsageHistories {
   private static final Logger LOG = LoggerFactory.getLogger(TaskUsageHistories.class);
   private static final ObjectMapper CBOR = Json.mapper(new CBORFactory());

@@ -1,11 +1,13 @@
 package dev.mosey.node.route;
 
 import dev.mosey.policy.right.Permission;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Refines a route's permission where the decision depends on the content of the request. {@code
  * AccessCheck} implements the rules.
  */
+@NullUnmarked
 public enum AccessRule {
   /** The permission alone decides. The owner is that of the job in the first path variable. */
   NONE,

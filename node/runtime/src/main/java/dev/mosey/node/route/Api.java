@@ -9,6 +9,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
+import org.jspecify.annotations.NullUnmarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,6 +17,7 @@ import org.slf4j.LoggerFactory;
  * The route table for {@code /mosey/v1}, which maps a method and a path pattern to a handler. HTTP
  * requests and calls from other nodes use the same table.
  */
+@NullUnmarked
 public final class Api {
   private static final Logger LOG = LoggerFactory.getLogger(Api.class);
 

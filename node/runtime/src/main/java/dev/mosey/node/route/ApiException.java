@@ -7,11 +7,13 @@ import java.io.UncheckedIOException;
 import java.util.Collection;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * An expected request failure, with the one-line message and the hint for the client. Bugs are
  * signaled by other exceptions.
  */
+@NullUnmarked
 public class ApiException extends RuntimeException {
   private static final String DEFAULT_HINT =
       "see the command's --help, or GET /mosey/v1/openapi.json for the HTTP API";

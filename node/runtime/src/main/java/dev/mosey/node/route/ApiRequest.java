@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * An authenticated API request, received over HTTP or from another node's gateway.
@@ -17,6 +18,7 @@ import java.util.function.Function;
  * @param idempotencyKey the idempotency key, or null
  * @param body the request body, or an empty array if there is none
  */
+@NullUnmarked
 public record ApiRequest(
     String method,
     List<String> path,

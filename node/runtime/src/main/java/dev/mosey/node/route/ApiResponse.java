@@ -3,6 +3,7 @@ package dev.mosey.node.route;
 import dev.mosey.protocol.api.Problem;
 import dev.mosey.protocol.id.NodeName;
 import dev.mosey.protocol.json.Json;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * An API response.
@@ -11,6 +12,7 @@ import dev.mosey.protocol.json.Json;
  * @param body the JSON body
  * @param allow the {@code Allow} header of a 405 response, otherwise null
  */
+@NullUnmarked
 public record ApiResponse(int status, byte[] body, String allow) {
   public ApiResponse(int status, byte[] body) {
     this(status, body, null);

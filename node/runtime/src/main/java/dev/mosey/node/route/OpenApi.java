@@ -7,8 +7,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.NullUnmarked;
 
 /** Generates the OpenAPI document from the route table, so that no route can be missing from it. */
+@NullUnmarked
 public final class OpenApi {
   private static final Map<String, Object> LAST_EVENT_ID =
       Map.of(

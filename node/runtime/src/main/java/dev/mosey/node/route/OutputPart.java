@@ -1,5 +1,7 @@
 package dev.mosey.node.route;
 
+import org.jspecify.annotations.NullUnmarked;
+
 /**
  * A chunk of a task's stored output, as sent between nodes; at most 32 KiB.
  *
@@ -10,5 +12,6 @@ package dev.mosey.node.route;
  * @param incarnation the attempt that wrote the latest output
  * @param bytes the data
  */
+@NullUnmarked
 public record OutputPart(
     long offset, long size, String state, boolean truncated, int incarnation, byte[] bytes) {}

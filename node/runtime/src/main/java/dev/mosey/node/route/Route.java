@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Declares one route under {@code /mosey/v1}. Dispatch, authorization, metrics and the OpenAPI
@@ -24,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
  *     users
  * @param isLongRunning whether requests wait by design, which excludes them from latency metrics
  */
+@NullUnmarked
 public record Route(
     RoutePattern pattern,
     Permission permission,

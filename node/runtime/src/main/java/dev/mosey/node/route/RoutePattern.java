@@ -2,8 +2,10 @@ package dev.mosey.node.route;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.NullUnmarked;
 
 /** An HTTP method and a path template such as {@code jobs/{id}/cancel}. */
+@NullUnmarked
 public final class RoutePattern {
   private static final String WILDCARD = "*";
 

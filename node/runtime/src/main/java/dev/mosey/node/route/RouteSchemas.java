@@ -11,11 +11,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.NullUnmarked;
 
 /**
  * Parses the schemas of routes for {@link OpenApi}. Referenced schemas are loaded from the same
  * files that the distribution publishes in {@code share/schema}, so the two cannot diverge.
  */
+@NullUnmarked
 final class RouteSchemas {
   private static final Pattern REFERENCE = Pattern.compile("\"([a-z-]+)\\.json\"");
 

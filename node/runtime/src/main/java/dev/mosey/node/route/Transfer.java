@@ -1,6 +1,9 @@
 package dev.mosey.node.route;
 
+import org.jspecify.annotations.NullUnmarked;
+
 /** How the HTTP server transfers the bodies of a route. Calls between nodes always use JSON. */
+@NullUnmarked
 public enum Transfer {
   /** The request and the response are JSON documents that are held in memory. */
   JSON,

@@ -298,8 +298,8 @@ public final class ConfigSection {
   }
 
   /**
-   * Reads a list of strings. A comma-separated string, as used in environment variables, is also
-   * accepted.
+   * Reads a list of strings. A string, as from a variable or {@code mosconf --set}, is also
+   * accepted: either {@code a,b} or the file's {@code [a, b]}.
    */
   public List<String> list(String key) {
     return read(
@@ -434,7 +434,7 @@ public final class ConfigSection {
 
   private static List<String> toStringList(ConfigValue value) {
     List<String> strings = new ArrayList<>();
-    if (value instanceof ConfigList list) {
+    if (parseIfBracketed(value) instanceof ConfigList list) {
       for (ConfigValue item : list) {
         if (item.unwrapped() == null || item instanceof ConfigObject) {
           throw new IllegalArgumentException("not a string");
@@ -451,6 +451,17 @@ public final class ConfigSection {
       }
     }
     return List.copyOf(strings);
+  }
+
+  private static ConfigValue parseIfBracketed(ConfigValue value) {
+    if (!(value.unwrapped() instanceof String text) || !text.strip().matches("(?s)\\[.*]")) {
+      return value;
+    }
+    try {
+      return ConfigFactory.parseString("list = " + text).getValue("list");
+    } catch (ConfigException notAList) {
+      return value; // An IPv6 address has brackets too.
+    }
   }
 
   private static Map<String, List<String>> devices(ConfigValue value) {

@@ -38,6 +38,24 @@ final class SettingsLoaderTest {
   }
 
   @Test
+  void listInAVariableMayHaveTheSyntaxOfTheFile() {
+    for (String text : List.of("home,host", "[home, host]", " [\"home\", \"host\"] ")) {
+      environment.put("MOSD_ROLE", text);
+      assertThat(load(null).roles()).containsExactlyInAnyOrder("home", "host");
+      assertThat(problems.errors()).as(text).isEmpty();
+    }
+  }
+
+  @Test
+  void bracketsOfAnIpv6AddressAreNoList() {
+    for (String text : List.of("[fd00::5]", "[::1]:17355", "[fd00::5],[fd00::6]")) {
+      environment.put("MOSD_SEED", text);
+      assertThat(load(null).network().seeds()).hasSameSizeAs(text.split(","));
+      assertThat(problems.errors()).as(text).isEmpty();
+    }
+  }
+
+  @Test
   void wildcardBindIsNotLoopbackAndRejectsLoopbackHost() throws IOException {
     flags.put("bind-host", "0.0.0.0");
     assertThat(load(null).network().isLoopback()).isFalse();

@@ -136,4 +136,13 @@ class TrialClusterIT {
     assertThat(mosey.run("mosixd", "discard").status()).as("a real node is kept").isOne();
     assertThat(shell("mosq submit true")).endsWith(".1");
   }
+
+  @Test
+  @Order(5)
+  void startWarnsThatTrialNodesJoinAnExistingCluster() {
+    String node = shell("mosctl status -o quiet");
+
+    assertThat(mosey.run("mosixd", "start", "--local", "1").ok().err())
+        .contains("join the cluster of your node " + node);
+  }
 }

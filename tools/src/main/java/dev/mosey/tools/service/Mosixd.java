@@ -14,7 +14,8 @@ public final class Mosixd {
           "--local",
           "N",
           "Start a trial cluster of N nodes on this machine, named alpha, beta, gamma, ... They"
-              + " divide its memory, and alpha gets its GPUs.");
+              + " divide its memory, and alpha gets its GPUs. If you already have a node here, they"
+              + " join its cluster.");
   static final Option FRESH =
       Option.flag("--fresh", "Delete the nodes' data and saved options before starting.");
   static final Option NAME =

@@ -172,6 +172,15 @@ final class ServiceCommands {
               + " them");
     }
     nodes.addTrialNodes(names);
+    nodes.all().stream()
+        .map(LocalNodeSettings.StartOptions::name)
+        .filter(name -> !nodes.trialNodes().contains(name))
+        .findFirst()
+        .ifPresent(name ->
+            context.printNote(
+                "warning: this is no separate trial: the nodes join the cluster of your node "
+                    + name
+                    + ", so 'tune' and your jobs affect that cluster"));
   }
 
   private boolean hasNewOptions(String name) {

@@ -4,7 +4,7 @@ static const struct {
   const char *code, *text;
 } REASONS[REASON_COUNT] = {
     [REASON_NONE] = {"none", "its processes were about to leave"},
-    [REASON_FREE_CORE] = {"free_core", "this machine had a core for it"},
+    [REASON_FREE_CORE] = {"free_core", "this machine's own cores were free"},
     [REASON_SHORT] = {"short", "its processes were too short to be worth copying"},
     [REASON_LOADS_CODE] = {"loads_code", "its processes were loading libraries"},
     [REASON_MANY_CALLS] = {"many_calls", "its processes make too many system calls; give each worker larger tasks"},

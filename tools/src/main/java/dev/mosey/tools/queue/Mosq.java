@@ -242,6 +242,10 @@ public final class Mosq {
 
   private static Command<CommandContext> history() {
     return CommandContext.command("history", "List finished jobs")
+        .details(
+            "The elapsed and CPU times, also in totals, are those of each task's last run. They"
+                + " omit the time before a retry, a freeze or a node failure. CPU time continues"
+                + " across a migration only for a live job.")
         .options(
             HistoryCommand.SINCE,
             HistoryCommand.UNTIL,

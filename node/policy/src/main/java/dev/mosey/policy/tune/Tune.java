@@ -131,8 +131,8 @@ public enum Tune {
       "move",
       "name",
       List.of("never", "live"),
-      "migration mode of new commands without --move; with live, those that cannot be live run"
-          + " without migration"),
+      "migration mode of new commands without --move; with live, a job that does not support"
+          + " it stays on its node"),
   SYSTEM(
       "system",
       "name",

@@ -19,6 +19,7 @@ import dev.mosey.protocol.job.Blob;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -165,6 +166,14 @@ class BackupTest {
       assertThatThrownBy(() -> Backup.create(store, backupDirectory()))
           .hasMessageContaining("cannot write the backup " + backupDirectory());
     }
+  }
+
+  /** The JDK's message for this error is only the path. */
+  @Test
+  void explainsADeniedTarget() {
+    IOException denied = new AccessDeniedException("/backups");
+    assertThat(StoreException.io("write the backup", Path.of("/backups/monday"), denied))
+        .hasMessageEndingWith("permission denied for /backups");
   }
 
   @Test

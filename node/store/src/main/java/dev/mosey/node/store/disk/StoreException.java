@@ -1,6 +1,8 @@
 package dev.mosey.node.store.disk;
 
+import dev.mosey.protocol.text.FileTrouble;
 import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
 import java.util.Locale;
 
@@ -110,9 +112,13 @@ public final class StoreException extends RuntimeException {
     if (isDiskFullMessage(cause.getMessage())) {
       return full(path.toString(), cause);
     }
+    String reason =
+        cause instanceof FileAlreadyExistsException existing
+            ? existing.getFile() + " already exists"
+            : FileTrouble.why(cause);
     return new StoreException(
         Kind.FAILED,
-        "cannot " + action + " " + path + ": " + cause.getMessage(),
+        "cannot " + action + " " + path + ": " + reason,
         "check the disk and the file permissions",
         cause);
   }

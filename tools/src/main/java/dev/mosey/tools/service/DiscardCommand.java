@@ -87,8 +87,8 @@ final class DiscardCommand {
             "the trial cluster may have other members: "
                 + node.name()
                 + (isTrialNode ? " listens on the network" : " was not started with --local"),
-            "add --force to discard it anyway, then run 'mosctl forget NODE' for each discarded"
-                + " node on a remaining member");
+            "finish or cancel the jobs of its nodes, add --force, then run 'mosctl forget NODE' for"
+                + " each discarded node on a remaining member");
       }
     }
   }

@@ -178,9 +178,9 @@ final class ServiceCommands {
         .findFirst()
         .ifPresent(name ->
             context.printNote(
-                "warning: this is no separate trial: the nodes join the cluster of your node "
+                "warning: the trial nodes join the cluster of your node "
                     + name
-                    + ", so 'tune' and your jobs affect that cluster"));
+                    + "; 'tune' affects all of it, and they may become the home of your new jobs"));
   }
 
   private boolean hasNewOptions(String name) {
@@ -339,7 +339,9 @@ final class ServiceCommands {
       List<String> seeds,
       List<String> extraArguments) {
     Set<Integer> reservedPorts = new TreeSet<>();
-    nodes.all().forEach(node -> reservedPorts.addAll(List.of(node.port(), node.httpPort())));
+    nodes.all().stream()
+        .filter(node -> !node.name().equals(name))
+        .forEach(node -> reservedPorts.addAll(List.of(node.port(), node.httpPort())));
     int port = Ports.findFree(defaults().port("port", NodeAddress.PORT_USUAL), host, reservedPorts);
     reservedPorts.add(port);
     int httpPort =

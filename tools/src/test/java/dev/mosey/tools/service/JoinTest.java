@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -135,6 +136,28 @@ class JoinTest {
         "{\"nodes\":[{\"name\":\"old\",\"seeds\":[\"127.0.0.1:1\"]}]}");
     writeFakeMosd("exit 1\n");
     assertThat(join().err()).startsWith("moskey: old did not start");
+  }
+
+  /** A firewall admits only the usual ports. */
+  @Test
+  void nodeThatJoinsAgainKeepsItsPorts() throws IOException {
+    int port = Ports.findFree(/* firstPort= */ 9_300, "127.0.0.1", Set.of());
+    List<Integer> ports = List.of(port, Ports.findFree(port + 1, "127.0.0.1", Set.of()));
+    cli =
+        cli.withEnv("MOSD_PORT", ports.getFirst().toString())
+            .withEnv("MOSD_HTTP_PORT", ports.getLast().toString());
+    Path state = Files.createDirectories(directory.resolve("state/mosey"));
+    Files.writeString(
+        LocalNodeSettings.file(state),
+        "{\"nodes\":[{\"name\":\"beta\",\"port\":%d,\"http_port\":%d}]}"
+            .formatted(ports.getFirst(), ports.getLast()));
+    writeFakeMosd("echo \"$@\" >%s/arguments; exit 1\n".formatted(directory));
+
+    join("--name", "beta");
+
+    assertThat(directory.resolve("arguments"))
+        .content()
+        .contains("--port %d --http-port %d".formatted(ports.getFirst(), ports.getLast()));
   }
 
   @Test

@@ -141,10 +141,13 @@ public final class ConfigureMain {
     Config reference = ConfigFactory.defaultReference();
     ObjectNode values = response.putObject("values");
     // Unknown keys are reported as errors instead.
-    for (String key : keys.stream().filter(reference::hasPath).toList()) {
+    for (String key : keys.stream().filter(config::hasPath).toList()) {
       ObjectNode value = values.putObject(key);
       value.set("value", Json.MAPPER.valueToTree(config.getValue(key).unwrapped()));
-      value.set("default", Json.MAPPER.valueToTree(reference.getValue(key).unwrapped()));
+      // A setting that the user names, such as a resource, has no default.
+      if (reference.hasPath(key)) {
+        value.set("default", Json.MAPPER.valueToTree(reference.getValue(key).unwrapped()));
+      }
       value.put("set", settings.overrides().hasPath(key));
       String variable = SettingsLoader.variableName(key);
       if (!environment.getOrDefault(variable, "").isEmpty()) {

@@ -70,6 +70,20 @@ class ConfigureMainTest {
   }
 
   @Test
+  void reportsValuesOfSettingsThatTheUserNames() throws IOException {
+    JsonNode values =
+        configure(
+                "{'set': {'mosd.resource.licence': '2',"
+                    + " 'mosd.resource.fpga.devices': ['/dev/fpga0']}}")
+            .path("values");
+
+    assertThat(values.path("mosd.resource.licence").path("value").asText()).isEqualTo("2");
+    JsonNode devices = values.path("mosd.resource.fpga.devices");
+    assertThat(devices.path("value")).map(JsonNode::asText).containsExactly("/dev/fpga0");
+    assertThat(devices.path("set").asBoolean()).isTrue();
+  }
+
+  @Test
   void preservesOtherContentAndPermissions() throws IOException {
     writeConfig(
         """

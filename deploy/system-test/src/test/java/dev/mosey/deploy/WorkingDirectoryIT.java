@@ -171,6 +171,26 @@ class WorkingDirectoryIT {
   }
 
   @Test
+  void warnsAboutSubmissionFromTemporaryDirectory() {
+    for (String directory : List.of("/tmp", "/var/tmp")) {
+      String prefix = "cd " + directory + " && ";
+      for (String command :
+          List.of(
+              "mosq submit --wait -- true", "mosrun -r beta true", "mosq submit true ./params")) {
+        assertThat(mosey.runOn("alpha", prefix + command).ok().err())
+            .as(prefix + command)
+            .containsOnlyOnce("other nodes do not see your " + directory)
+            .contains("--files local");
+      }
+      for (String options : List.of("--files local", "--on alpha", "--cwd " + directory)) {
+        assertThat(mosey.runOn("alpha", prefix + "mosq submit " + options + " true").ok().err())
+            .as(prefix + options)
+            .isEmpty();
+      }
+    }
+  }
+
+  @Test
   void filesSharedDisablesHomeDirectoryExport() {
     CommandResult result =
         mosey

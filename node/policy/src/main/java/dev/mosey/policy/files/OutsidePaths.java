@@ -15,6 +15,11 @@ public final class OutsidePaths {
 
   private OutsidePaths() {}
 
+  /** True for a directory in which users keep files, but which cannot be exported as a whole. */
+  public static boolean isTemporaryDirectory(String path) {
+    return TEMPORARY_DIRECTORIES.contains(path);
+  }
+
   /**
    * Returns the directory that other nodes need for a real path, or null if they have their own. A
    * program needs its whole installation.
@@ -39,18 +44,23 @@ public final class OutsidePaths {
   /**
    * Returns one line that names the paths and the fix.
    *
-   * @param pathsByDirectory for each result of {@link #directoryFor}, a path that needs it
+   * @param pathsByDirectory for each result of {@link #directoryFor}, a path that needs it. A
+   *     temporary directory is its own path if it is the working directory
    */
   public static String advice(SequencedMap<String, String> pathsByDirectory, boolean isSlurm) {
     List<String> exportable =
         pathsByDirectory.keySet().stream()
-            .filter(directory -> !TEMPORARY_DIRECTORIES.contains(directory))
+            .filter(directory -> !isTemporaryDirectory(directory))
             .toList();
     List<String> fixes = new ArrayList<>();
     if (!exportable.isEmpty()) {
       fixes.add(exportHint(exportable, isSlurm));
     }
-    if (exportable.size() < pathsByDirectory.size()) {
+    if (pathsByDirectory.values().stream().anyMatch(OutsidePaths::isTemporaryDirectory)) {
+      fixes.add(
+          "submit from your home directory, or accept each node's own files with "
+              + (isSlurm ? "MOSEY_FILES=local" : "--files local"));
+    } else if (exportable.size() < pathsByDirectory.size()) {
       fixes.add("move the temporary file to your home directory");
     }
     return ("other nodes do not see your "

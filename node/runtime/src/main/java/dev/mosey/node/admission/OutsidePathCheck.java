@@ -52,14 +52,18 @@ final class OutsidePathCheck {
     }
     JobScan scan = inputs.scan();
     Map<String, String> environment = inputs.environment();
+    // The tools send no ID for a --cwd that stands for each node's own directory.
+    boolean isSubmittersDirectory = request.cwdId() != null;
     return CompletableFuture.supplyAsync(
-            () -> check(spec, scan, environment, hosts, isCopied), blockingExecutor)
+            () -> check(spec, isSubmittersDirectory, scan, environment, hosts, isCopied),
+            blockingExecutor)
         .completeOnTimeout(null, TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .join();
   }
 
   private String check(
       JobSpec spec,
+      boolean isSubmittersDirectory,
       JobScan scan,
       Map<String, String> environment,
       List<NodeName> hosts,
@@ -76,6 +80,12 @@ final class OutsidePathCheck {
 
       SequencedMap<String, String> paths =
           directories.users().callAs(spec.user(), () -> find(spec, texts, environment));
+      // A job that requires shared directories has its working directory as its origin.
+      if (isSubmittersDirectory
+          && OutsidePaths.isTemporaryDirectory(spec.cwd())
+          && (spec.origin() == null || !spec.origin().path().equals(spec.cwd()))) {
+        paths.putFirst(spec.cwd(), spec.cwd());
+      }
       paths.values().removeIf(isCopied);
       paths.keySet().removeIf(directory -> directories.isShared(spec.user(), directory, hosts));
       return paths.isEmpty() ? null : OutsidePaths.advice(paths, spec.slurm() != null);

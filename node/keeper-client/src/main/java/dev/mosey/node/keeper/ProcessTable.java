@@ -42,10 +42,15 @@ final class ProcessTable {
   /** How often to retry reading the environment of a process in execve: half a second in total. */
   private static final int EXEC_RETRIES_MAX = 1000;
 
+  /** One is not enough: without address randomization, execve can reuse the same addresses. */
+  private static final int STABLE_READS = 10;
+
   /** Field indices in {@code /proc/PID/stat}, counted from the field after the name. */
   private static final int STAT_VSIZE = 20;
 
-  private static final int STAT_ENV_START = 47;
+  private static final int STAT_ENV_END = 48;
+
+  private static final String NO_ADDRESS = "0";
 
   /**
    * One process.
@@ -166,14 +171,7 @@ final class ProcessTable {
   /** Returns true if the process's initial environment contains the {@code NAME=value} entry. */
   static boolean environmentContains(long pid, String assignment) {
     try {
-      Path path = PROC.resolve(Long.toString(pid)).resolve("environ");
-      String text = new String(Files.readAllBytes(path), StandardCharsets.UTF_8);
-      for (int attempt = 0;
-          text.isEmpty() && attempt < EXEC_RETRIES_MAX && isInExec(pid);
-          attempt++) {
-        LockSupport.parkNanos(RETRY_DELAY_NANOS);
-        text = new String(Files.readAllBytes(path), StandardCharsets.UTF_8);
-      }
+      String text = readEnvironment(pid);
       for (int index = text.indexOf(assignment);
           index >= 0;
           index = text.indexOf(assignment, index + 1)) {
@@ -189,12 +187,31 @@ final class ProcessTable {
     }
   }
 
-  /** Returns true if the process's environment read as empty only because it was in execve. */
-  private static boolean isInExec(long pid) throws IOException {
-    String[] fields = statFields(pid);
-    String envEnd = fields[STAT_ENV_START + 1];
-    boolean isEmpty = !envEnd.equals("0") && envEnd.equals(fields[STAT_ENV_START]);
-    return !fields[STAT_VSIZE].equals("0") && !isEmpty;
+  /**
+   * An environment reads as empty during execve, but also if the process has none or has unmapped
+   * it, like the copy of a spread process. Only execve resets or moves the environment's end.
+   */
+  private static String readEnvironment(long pid) throws IOException {
+    Path path = PROC.resolve(Long.toString(pid)).resolve("environ");
+    String lastEnd = NO_ADDRESS;
+    int stableReads = 0;
+    for (int attempt = 0; attempt < EXEC_RETRIES_MAX && stableReads < STABLE_READS; attempt++) {
+      byte[] environment = Files.readAllBytes(path);
+      if (environment.length > 0) {
+        return new String(environment, StandardCharsets.UTF_8);
+      }
+      String[] fields = statFields(pid);
+      if (fields[STAT_VSIZE].equals("0")) {
+        break; // A kernel thread, or a process that is exiting.
+      }
+      String end = fields[STAT_ENV_END];
+      if (end.equals(NO_ADDRESS)) {
+        LockSupport.parkNanos(RETRY_DELAY_NANOS);
+      }
+      stableReads = !end.equals(NO_ADDRESS) && end.equals(lastEnd) ? stableReads + 1 : 0;
+      lastEnd = end;
+    }
+    return "";
   }
 
   /**

@@ -25,11 +25,15 @@ default_selection() {
   echo 'test_(epoll|poll|queue|select|thread|threadsignals|time)'
 }
 
+# These cases release their semaphores while spawned workers still use them, and then wait forever
+# if a worker is late: https://github.com/python/cpython/pull/130933
+deadlocking_cases='test.test_multiprocessing_spawn.*WithManagerTestCondition.test_notify*'
+
 run_file() {
   local report=$PWD/$1.xml status=0
   rm -f "$report"
-  PYTHONPATH=$PWD with_timeout /usr/bin/python3 -m test -v --junit-xml "$report" "$1" >&2 ||
-    status=$?
+  PYTHONPATH=$PWD with_timeout /usr/bin/python3 -m test -v --junit-xml "$report" \
+    --ignore "$deadlocking_cases" "$1" >&2 || status=$?
   /usr/bin/python3 - "$report" <<'END' || return
 import sys
 from xml.etree import ElementTree

@@ -126,12 +126,16 @@ final class LiveProcess implements AutoCloseable {
     return this;
   }
 
-  /** Runs shell commands before and after each of CRIU's dumps, in the job's namespaces. */
+  /**
+   * Runs shell commands before and after each of CRIU's dumps, in the job's namespaces. {@code
+   * $guard} is the PID of the script's parent.
+   */
   LiveProcess aroundDump(String before, String after) throws IOException {
     String text =
         """
         #!/bin/sh
         [ "$1" = dump ] || exec %1$s "$@"
+        guard=$3
         %2$s
         %1$s "$@" || exit
         %3$s

@@ -141,7 +141,7 @@ class LiveProcessStateIT {
   /** CRIU reads a process's pending signals first and its timers last. */
   @Test
   void signalDuringDumpStaysPendingAfterMigration() throws IOException {
-    job.aroundDump("", "pkill -ALRM python")
+    job.aroundDump("", "pkill -ALRM -P $guard")
         .start(
             """
             py '
@@ -157,7 +157,9 @@ class LiveProcessStateIT {
   /** The handler's flags decide whether the call fails or is repeated, as without a migration. */
   @Test
   void signalDuringDumpInterruptsWaitAfterMigration() throws IOException {
-    job.aroundDump("pkill -USR1 program", "").compile("interrupted.c").start("exec ./program");
+    job.aroundDump("pkill -USR1 -P $(pgrep -P $guard)", "")
+        .compile("interrupted.c")
+        .start("exec ./program");
 
     assertThat(job.migrate("beta").finish())
         .isEqualTo("sleep: interrupted\nread: interrupted\nread with SA_RESTART: completed\n");

@@ -155,7 +155,7 @@ class KeeperUserSwitchTest {
             + "\n");
     Files.writeString(directory.resolve("env"), "OF_SESSION DEFAULT=yes\n");
     Files.writeString(directory.resolve("limits"), "* hard nofile 123\n* soft nofile 123\n");
-    writeScript("note", "echo $PAM_TYPE $PAM_USER $(pgrep -c -u 61234 sleep) >> " + log);
+    writeScript("note", "echo $PAM_TYPE $PAM_USER $(pgrep -c -G 61235 sleep) >> " + log);
     Path keeperBinary = Keepers.findBinary(KeeperTestSupport.settings(Duration.ofMinutes(2)));
     String mount = "mount --bind " + pamDirectory + " /etc/pam.d && exec " + keeperBinary;
     Path wrapper = writeScript("keeper", "exec unshare --mount sh -c '" + mount + "'");

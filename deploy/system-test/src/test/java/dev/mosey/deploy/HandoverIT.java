@@ -291,7 +291,7 @@ class HandoverIT {
     String script =
         """
         echo old >input; mosctl block beta >&2
-        mosq submit --home beta --move transparent -A 1h --lease 4s --lock -- sh -ec '
+        mosq submit --home beta --move transparent -A 1h --lease 8s --lock -- sh -ec '
           echo start >>log
           has_resumed() { [ $(hostname) = pc-beta ]; }
           echo ready; until [ -e /tmp/change-$MOSEY_JOB ] || has_resumed; do sleep 0.1; done

@@ -287,7 +287,7 @@ class HomeFilesIT {
     Prerequisites.assumeInstalled("python3");
     mosey.assumeLiveMigration();
     Files.writeString(file("change.py"), CHANGE_EVERYTHING);
-    String submit = "mosq submit --move transparent -A 1h --lease 4s --lock --on beta,gamma -- ";
+    String submit = "mosq submit --move transparent -A 1h --lease 8s --lock --on beta,gamma -- ";
     mosey.run("mosctl", "block", "gamma").ok();
     String soleWriterId = runInProject(submit + "python3 change.py").ok().line();
     String sharedFileScript =

@@ -269,7 +269,7 @@ class LiveIT {
             .formatted(gate, file);
     String id =
         submit(
-            "-A", "1", "--lease", "4s", "--lock", "--on", "beta,gamma", "--", "sh", "-c", program);
+            "-A", "1", "--lease", "8s", "--lock", "--on", "beta,gamma", "--", "sh", "-c", program);
     mosey.await(
         "a checkpoint",
         () -> mosey.json("mosq", "show", id).path("checkpoint"),
@@ -319,7 +319,7 @@ class LiveIT {
             "-A",
             "1h",
             "--lease",
-            "4s",
+            "8s",
             "--lock",
             "--on",
             "beta,gamma",

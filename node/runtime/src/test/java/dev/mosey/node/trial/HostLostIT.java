@@ -19,16 +19,16 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Tests that tasks run again, but never twice at once, when their host is killed, is stopped or
  * loses its keeper.
  */
 @ExtendWith(ClusterExtension.class)
-@Order(1) // This class is slow, so it starts first.
+@Isolated("short leases expire under load")
 final class HostLostIT {
   /**
    * Must exceed the delay of the reports that renew the lease, which is up to 3 s on a busy

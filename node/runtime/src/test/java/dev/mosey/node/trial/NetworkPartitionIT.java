@@ -2,7 +2,6 @@ package dev.mosey.node.trial;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
-import static org.junit.jupiter.api.parallel.Resources.GLOBAL;
 
 import dev.mosey.machines.VirtualNetwork;
 import dev.mosey.node.testcluster.ClusterExtension;
@@ -18,17 +17,16 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.ResourceLock;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Tests network partitions between nodes that run in separate namespaces and communicate over TLS.
  */
 @ExtendWith(ClusterExtension.class)
-@Order(1) // This class is slow, so it starts first.
+@Isolated("under load, short leases expire and nodes seek a relay later")
 final class NetworkPartitionIT {
   /**
    * Must exceed the delay of the reports that renew the lease, which is up to 3 s on a busy
@@ -196,7 +194,6 @@ final class NetworkPartitionIT {
 
   @Test
   @Tag("long")
-  @ResourceLock(GLOBAL) // Under load, nodes wait longer than the lease before they seek a relay.
   void brokenRouteRemovesNoNodeAndRestartsNoTask() {
     cluster.awaitUp(3);
     TestNode alpha = cluster.node("alpha");

@@ -88,11 +88,14 @@ final class SpreadProcess {
                   "SLOT_ERRORS",
                   err.toString()));
     }
-    Process process = builder.start();
+    // Java closes a process's output when it exits, but its background processes may still write.
+    List<Process> pipeline =
+        ProcessBuilder.startPipeline(List.of(builder, new ProcessBuilder("cat")));
+    Process process = pipeline.getFirst();
     try {
       CompletableFuture<String> out =
           CompletableFuture.supplyAsync(
-              () -> readAll(process), Thread.ofPlatform().daemon()::start);
+              () -> readAll(pipeline.getLast()), Thread.ofPlatform().daemon()::start);
       int status = process.waitFor();
       List<String> visits =
           Files.readAllLines(log).stream().filter(line -> !line.startsWith("node=- ")).toList();
@@ -103,7 +106,7 @@ final class SpreadProcess {
       throw new IOException("stopped waiting for " + command + ": " + Files.readString(err), e);
     } finally {
       process.descendants().forEach(ProcessHandle::destroyForcibly);
-      process.destroyForcibly();
+      pipeline.forEach(Process::destroyForcibly);
     }
   }
 

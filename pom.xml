@@ -495,12 +495,12 @@
     <profile>
       <!-- Exactly the tests that the default omits, except the long ones. -->
       <id>extended</id>
-      <properties><test.tags>extended &amp; !long</test.tags><it.tags>!core &amp; !long</it.tags></properties>
+      <properties><test.tags>extended &amp; !long</test.tags><it.tags>!core &amp; !long</it.tags><test.seconds.max>10800</test.seconds.max></properties>
     </profile>
     <profile>
       <!-- The default and the extended tests, in one build. -->
       <id>all</id>
-      <properties><test.tags>!long</test.tags><it.tags>!long</it.tags></properties>
+      <properties><test.tags>!long</test.tags><it.tags>!long</it.tags><test.seconds.max>10800</test.seconds.max></properties>
     </profile>
     <profile>
       <!-- A test that is selected by name needs no profile, unless it is long. -->

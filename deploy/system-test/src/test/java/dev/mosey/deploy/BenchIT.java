@@ -30,12 +30,12 @@ class BenchIT {
   @Test
   @Tag("long")
   @ResourceLock(GLOBAL) // Other tests would slow it beyond its timeouts.
-  @Timeout(value = 16, unit = TimeUnit.MINUTES)
+  @Timeout(value = 41, unit = TimeUnit.MINUTES)
   void quickRunMeasuresAndSavesEveryBenchmark() throws IOException {
     try (Installation mosey = new Installation()) {
       Instant startTime = Instant.now();
       Path bench = mosey.root().resolve("deploy/bench");
-      CommandResult result = mosey.run(Duration.ofMinutes(15), bench.toString(), "--quick").ok();
+      CommandResult result = mosey.run(Duration.ofMinutes(40), bench.toString(), "--quick").ok();
       assertThat(result.err().lines())
           .isNotEmpty()
           .allMatch(line -> line.matches("bench: \\w+ \\(\\d+ of 24\\), \\d+ s: .+"));

@@ -219,6 +219,8 @@
             <groups>${it.tags}</groups>
             <reuseForks>true</reuseForks>
             <forkedProcessTimeoutInSeconds>${test.seconds.max}</forkedProcessTimeoutInSeconds>
+            <!-- A shutdown hook stops the shared clusters and deletes their files. -->
+            <forkedProcessExitTimeoutInSeconds>300</forkedProcessExitTimeoutInSeconds>
             <systemPropertyVariables>
               <mosey.root>${maven.multiModuleProjectDirectory}</mosey.root>
             </systemPropertyVariables>

@@ -48,9 +48,11 @@ import java.util.function.BooleanSupplier;
  * if no guarantee was violated. Otherwise the logs and journals are kept for debugging.
  */
 public final class Chaos {
+  /** The time allowed for a daemon to start while the other nodes keep the machine busy. */
+  static final long STARTUP_TIMEOUT_SECONDS = 180;
+
   private static final List<String> NODE_NAMES =
       List.of("alpha", "beta", "gamma", "delta", "epsilon");
-  private static final long STARTUP_TIMEOUT_SECONDS = 180;
   private static final long SETTLE_TIMEOUT_SECONDS = 120;
   private static final int STUCK_TASKS_SHOWN = 5;
   private static final int PARALLEL_QUERIES = 64;

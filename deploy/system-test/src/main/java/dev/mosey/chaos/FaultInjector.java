@@ -24,9 +24,6 @@ import java.util.function.Consumer;
 
 /** Injects the faults of a {@link FaultPlan} into the nodes and repairs each afterwards. */
 final class FaultInjector {
-  /** The time allowed for a started daemon to respond on a busy machine. */
-  private static final int STARTUP_TIMEOUT_SECONDS = 30;
-
   /** The time allowed for a running daemon to reach its crash point unprompted. */
   private static final long HALT_TIMEOUT_SECONDS = 3;
 
@@ -335,9 +332,12 @@ final class FaultInjector {
 
   /** Waits until the daemon responds or exits. */
   private void awaitUp(ChaosNode node) {
-    for (int i = 0; i < STARTUP_TIMEOUT_SECONDS && !node.exitsWithin(1); i++) {
-      if (client.get(node, "nodes").isPresent()) {
-        return;
+    long deadline = System.nanoTime() + Chaos.STARTUP_TIMEOUT_SECONDS * 1_000_000_000L;
+    while (!node.exitsWithin(1) && client.get(node, "nodes").isEmpty()) {
+      if (System.nanoTime() > deadline) {
+        throw new TestbedException(
+            "%s did not respond within %d s of its start:%n%s"
+                .formatted(node.name(), Chaos.STARTUP_TIMEOUT_SECONDS, node.logTail()));
       }
     }
   }

@@ -35,21 +35,22 @@ class ChaosIT {
   @Test
   @Timeout(value = 9, unit = TimeUnit.MINUTES)
   void guaranteesHoldUnderFaultsWithEmbeddedStore() {
-    assertSurvivesEveryFaultKind("embedded");
+    assertSurvivesEveryFaultKind("embedded", Duration.ofMinutes(8));
   }
 
+  /** Takes longer, because each outage also starts a deputy for the absent home. */
   @Test
   @Tag("long")
-  @Timeout(value = 9, unit = TimeUnit.MINUTES)
+  @Timeout(value = 21, unit = TimeUnit.MINUTES)
   void guaranteesHoldUnderFaultsWithPostgres() {
-    assertSurvivesEveryFaultKind("postgresql");
+    assertSurvivesEveryFaultKind("postgresql", Duration.ofMinutes(20));
   }
 
-  private static void assertSurvivesEveryFaultKind(String store) {
+  private static void assertSurvivesEveryFaultKind(String store, Duration timeout) {
     try (Installation mosey = new Installation()) {
       String chaos = mosey.root().resolve("deploy/chaos").toString();
       String line = chaos + " --minutes 0.3 --lease 2 --work 8 --seed 1 --store " + store;
-      CommandResult result = mosey.run(Duration.ofMinutes(8), line.split(" "));
+      CommandResult result = mosey.run(timeout, line.split(" "));
       assumeTrue(!result.err().contains("needs PostgreSQL"), "PostgreSQL is not installed");
       assertThat(result.ok().out())
           .containsPattern("seed 1, " + store + ", lease 2 s: [1-9]\\d+ jobs")

@@ -9,11 +9,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Compares programs whose processes are forced to leave with a direct run. No daemon is involved.
  */
+@Isolated("keeps every core busy, which makes other tests time out")
 class SpreadSupervisorTest {
   private static final String KILL_AFTER_A_SECOND = "exec timeout -s KILL 1 \"$@\"";
 
@@ -56,6 +60,7 @@ class SpreadSupervisorTest {
   @Tag("extended")
   @ParameterizedTest
   @ValueSource(strings = {"2", "3", "4"})
+  @Timeout(value = 8, unit = TimeUnit.MINUTES) // Each case needs up to 90 s on two idle cores.
   void lostSlotsRepeatNoEffect(String seed) throws IOException {
     SpreadProcess.Result result =
         spread.runWithSlots(KILL_AFTER_A_SECOND, randomProgram, seed, "200");

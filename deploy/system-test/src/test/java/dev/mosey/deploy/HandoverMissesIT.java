@@ -54,6 +54,7 @@ class HandoverMissesIT {
           mkdir -p work survey full target big/deep old; touch full/x target/y big/z
           ln -s target link; ln -s ../big/deep/x work/prefetched
           echo 10 >survey/a.txt; echo 50 >survey/b.txt; echo x >big/deep/x; echo data >work/data
+          touch -d 2020-01-01 work/data # gzip stores the modification time
         ); done
         sh job.sh ../local >expected
         mosq submit --follow -- sh -c 'sh job.sh $(dirname $PWD)' >actual

@@ -91,11 +91,11 @@ class MountFailuresTest {
     assertThat(List.of(killedTask.readLine(), waitingTask.readLine())).containsOnly("ready");
     mount.dropConnections(false);
     killedTask.proceed();
-    TestMount.await(() -> killedTask.taskMount.usage().blockedMillis() > 0);
+    killedTask.awaitBlocked();
     killedTask.kill();
     assertThat(killedTask.exitStatus()).isEqualTo(137);
     waitingTask.proceed();
-    TestMount.await(() -> waitingTask.taskMount.usage().blockedMillis() > 0);
+    waitingTask.awaitBlocked();
     mount.dropConnections(true);
     assertThat(waitingTask.finish().outcome()).isEqualTo(Outcome.DELIVERED);
     assertThat(mount.file("c")).hasContent("kept");
@@ -111,7 +111,7 @@ class MountFailuresTest {
     assertThat(task.readLine()).isEqualTo("ready");
     mount.dropConnections(false);
     task.proceed();
-    TestMount.await(() -> task.taskMount.usage().blockedMillis() > 0);
+    task.awaitBlocked();
     task.kill();
     assertThat(task.exitStatus()).isEqualTo(137);
     mount.dropConnections(true);
@@ -239,7 +239,7 @@ class MountFailuresTest {
     Path stat = Path.of("/proc", task.readLine(), "stat");
     mount.dropConnections(false);
     task.proceed();
-    TestMount.await(() -> task.taskMount.usage().blockedMillis() > 0 || Files.notExists(stat));
+    task.awaitBlockedUnless(() -> Files.notExists(stat));
     assertThat(new ProcessBuilder("cat", stat.toString()).start().waitFor(30, TimeUnit.SECONDS))
         .isTrue();
     mount.dropConnections(true);

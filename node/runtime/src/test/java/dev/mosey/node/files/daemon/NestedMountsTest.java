@@ -81,7 +81,7 @@ class NestedMountsTest {
     user.readLine();
     mount.runAtHome("kill -STOP " + server);
     user.proceed();
-    TestMount.await(() -> user.taskMount.usage().blockedMillis() > 500);
+    user.awaitBlocked();
     for (String host : List.of("beta", "gamma")) {
       assertThat(mount.run(host, "echo works >f; cat f; rm f; ls")).contains("works", "campus");
     }

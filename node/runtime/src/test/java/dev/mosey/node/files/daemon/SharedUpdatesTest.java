@@ -252,7 +252,7 @@ class SharedUpdatesTest {
       task.ask(
           "t = threading.Thread(target=lambda: [ctypes.memset((ctypes.c_char * 1).from_buffer(m),"
               + " 1, len(m)), ctypes.CDLL(None).syncfs(3)]); t.start()");
-      TestMount.await(() -> task.taskMount.usage().blockedMillis() > 500);
+      task.awaitBlocked();
     } finally {
       mount.dropConnections(true);
     }

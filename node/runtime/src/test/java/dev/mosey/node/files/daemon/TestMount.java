@@ -48,6 +48,7 @@ import java.util.stream.Collectors;
 final class TestMount implements AutoCloseable {
   private static final NodeName HOME = NodeName.of("alpha");
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final long BLOCKED_MILLIS = 500;
 
   final Path directory;
   private final Path data;
@@ -267,6 +268,7 @@ final class TestMount implements AutoCloseable {
     private final String host;
     private final ProcessId id;
     private final JobSpec taskSpec = spec;
+    private final long startNanos;
     private final Process warden;
     private final BufferedReader output;
     private boolean isPlaced;
@@ -292,6 +294,7 @@ final class TestMount implements AutoCloseable {
               null,
               false,
               List.of("bash", "-c", script)));
+      startNanos = System.nanoTime();
       warden = new ProcessBuilder(command).redirectErrorStream(true).start();
       output = warden.inputReader(StandardCharsets.UTF_8);
     }
@@ -333,6 +336,21 @@ final class TestMount implements AutoCloseable {
       warden.getOutputStream().write(line.getBytes(StandardCharsets.UTF_8));
       proceed();
       return readLine();
+    }
+
+    /** Waits until the script is blocked in a file request. */
+    void awaitBlocked() {
+      awaitBlockedUnless(() -> false);
+    }
+
+    /**
+     * The mount's last report can be a second old and describe a request that has since been
+     * answered. No such request was blocked for longer than the task has existed.
+     */
+    void awaitBlockedUnless(BooleanSupplier isOver) {
+      long ageMillis = Duration.ofNanos(System.nanoTime() - startNanos).toMillis();
+      long minimumMillis = ageMillis + BLOCKED_MILLIS;
+      await(() -> taskMount.usage().blockedMillis() > minimumMillis || isOver.getAsBoolean());
     }
 
     String readRemainingOutput() {

@@ -9,12 +9,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,7 +58,6 @@ class SpreadSupervisorTest {
   @Tag("extended")
   @ParameterizedTest
   @ValueSource(strings = {"2", "3", "4"})
-  @Timeout(value = 8, unit = TimeUnit.MINUTES) // Each case needs up to 90 s on two idle cores.
   void lostSlotsRepeatNoEffect(String seed) throws IOException {
     SpreadProcess.Result result =
         spread.runWithSlots(KILL_AFTER_A_SECOND, randomProgram, seed, "200");

@@ -221,8 +221,8 @@ public final class Chaos {
   private ChaosNode createNode(String name, Path keyDirectory, Path settings) {
     Testbed cluster = testbed.cluster();
     Path data = testbed.dataDirectory(name);
-    // Linux shares the CPU equally among sessions (autogroups). In a common session, the many
-    // threads of the busy nodes would starve a daemon that is starting.
+    // Outside CPU cgroups, Linux shares the CPU equally among sessions (autogroups). In a common
+    // session, the many threads of the busy nodes would starve a daemon that is starting.
     List<String> command = new ArrayList<>(List.of("setsid"));
     command.addAll(cluster.commandPrefix(name));
     command.add(cluster.hasMachines() ? "mosd" : options.distribution() + "/bin/mosd");

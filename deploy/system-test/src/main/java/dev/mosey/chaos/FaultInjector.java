@@ -30,6 +30,9 @@ final class FaultInjector {
   /** The time allowed for a daemon to drain after SIGTERM. */
   private static final long DRAIN_TIMEOUT_SECONDS = 6;
 
+  /** A step that every host reaches once it has rejoined a busy cluster. */
+  private static final String COMMON_STEP = "ReportSoon";
+
   private static final long MIGRATION_HALT_TIMEOUT_SECONDS = 30;
   private static final long MINORITY_TIMEOUT_SECONDS = 120;
   private static final long MINORITY_MILLIS = 3_000;
@@ -94,7 +97,8 @@ final class FaultInjector {
 
   /**
    * Injects faults for the given time, and at least one of each kind. Continues for up to twice
-   * that time while migration steps remain untested. All faults are repaired on return.
+   * that time while migration steps remain untested. On return, a daemon has halted at some step,
+   * and all faults are repaired.
    */
   void run(long millis) {
     long startNanos = System.nanoTime();
@@ -116,6 +120,9 @@ final class FaultInjector {
     }
     if (firstFailure.get() != null) {
       throw firstFailure.get();
+    }
+    if (haltedSteps.isEmpty()) {
+      haltAtCommonStep(client.randomNode());
     }
   }
 
@@ -318,16 +325,34 @@ final class FaultInjector {
     }
     String step = remainingSteps.poll();
     if (step != null) {
-      Chaos.log("  halting " + node.name() + " before " + step);
-      node.kill();
-      node.start(Map.of("MOSD_UNSAFE_HALT_AT", step));
-      awaitUp(node);
-      boolean hasHalted = node.exitsWithin(MIGRATION_HALT_TIMEOUT_SECONDS) && node.hasHalted();
+      boolean hasHalted = tryHalt(node, step, MIGRATION_HALT_TIMEOUT_SECONDS);
       (hasHalted ? haltedSteps : remainingSteps).add(step);
-      node.kill();
-      node.start();
     }
     migrationDriver.releaseFocus();
+  }
+
+  /**
+   * A planned halt waits only briefly, and other faults can keep the daemon from rejoining in that
+   * time. This one runs without them.
+   */
+  private void haltAtCommonStep(ChaosNode node) {
+    if (!tryHalt(node, COMMON_STEP, Chaos.STARTUP_TIMEOUT_SECONDS)) {
+      throw new TestbedException(
+          "%s did not halt before %s:%n%s".formatted(node.name(), COMMON_STEP, node.logTail()));
+    }
+    haltedSteps.add(COMMON_STEP);
+  }
+
+  /** Returns whether the daemon halted at the step in time. It is running again on return. */
+  private boolean tryHalt(ChaosNode node, String step, long timeoutSeconds) {
+    Chaos.log("  halting " + node.name() + " before " + step);
+    node.kill();
+    node.start(Map.of("MOSD_UNSAFE_HALT_AT", step));
+    awaitUp(node);
+    boolean hasHalted = node.exitsWithin(timeoutSeconds) && node.hasHalted();
+    node.kill();
+    node.start();
+    return hasHalted;
   }
 
   /** Waits until the daemon responds or exits. */

@@ -361,7 +361,7 @@ public final class Chaos {
       await(
           node.name() + " is up",
           STARTUP_TIMEOUT_SECONDS,
-          () -> client.isReady(node, nodes.size()));
+          () -> client.countUpNodes(node) == nodes.size());
     }
   }
 

@@ -127,8 +127,8 @@ final class FailoverClient {
     }
   }
 
-  /** True if the node reports exactly the given number of members as up. */
-  boolean isReady(ChaosNode node, int memberCount) {
+  /** Returns the number of members that the node reports as up, or 0 if it does not respond. */
+  int countUpNodes(ChaosNode node) {
     return get(node, "nodes")
         .filter(response -> response.status() == 200)
         .map(response -> response.body().path("items"))
@@ -137,8 +137,8 @@ final class FailoverClient {
           for (JsonNode item : items) {
             upCount += item.path("state").asText().equals("up") ? 1 : 0;
           }
-          return upCount == memberCount;
+          return upCount;
         })
-        .orElse(false);
+        .orElse(0);
   }
 }

@@ -24,14 +24,11 @@ import java.util.function.Consumer;
 
 /** Injects the faults of a {@link FaultPlan} into the nodes and repairs each afterwards. */
 final class FaultInjector {
-  /** The time allowed for a running daemon to reach its crash point unprompted. */
+  /** The time allowed for a daemon that has rejoined to reach its crash point unprompted. */
   private static final long HALT_TIMEOUT_SECONDS = 3;
 
   /** The time allowed for a daemon to drain after SIGTERM. */
   private static final long DRAIN_TIMEOUT_SECONDS = 6;
-
-  /** A step that every host reaches once it has rejoined a busy cluster. */
-  private static final String COMMON_STEP = "ReportSoon";
 
   private static final long MIGRATION_HALT_TIMEOUT_SECONDS = 30;
   private static final long MINORITY_TIMEOUT_SECONDS = 120;
@@ -97,8 +94,7 @@ final class FaultInjector {
 
   /**
    * Injects faults for the given time, and at least one of each kind. Continues for up to twice
-   * that time while migration steps remain untested. On return, a daemon has halted at some step,
-   * and all faults are repaired.
+   * that time while migration steps remain untested. All faults are repaired on return.
    */
   void run(long millis) {
     long startNanos = System.nanoTime();
@@ -120,9 +116,6 @@ final class FaultInjector {
     }
     if (firstFailure.get() != null) {
       throw firstFailure.get();
-    }
-    if (haltedSteps.isEmpty()) {
-      haltAtCommonStep(client.randomNode());
     }
   }
 
@@ -300,14 +293,8 @@ final class FaultInjector {
    */
   private void halt(ChaosNode node, Fault.HaltAt halt) {
     for (String step : halt.steps()) {
-      node.kill();
-      node.start(
-          Map.of(
-              "MOSD_UNSAFE_HALT_AT",
-              step,
-              "MOSD_UNSAFE_HALT_COUNT",
-              Integer.toString(halt.count())));
-      awaitUp(node);
+      restartToHaltAt(node, step, halt.count());
+      awaitRejoined(node);
       boolean hasExited =
           node.exitsWithin(HALT_TIMEOUT_SECONDS) || node.tryTerminate(DRAIN_TIMEOUT_SECONDS);
       if (hasExited && node.hasHalted()) {
@@ -325,34 +312,36 @@ final class FaultInjector {
     }
     String step = remainingSteps.poll();
     if (step != null) {
-      boolean hasHalted = tryHalt(node, step, MIGRATION_HALT_TIMEOUT_SECONDS);
+      Chaos.log("  halting " + node.name() + " before " + step);
+      restartToHaltAt(node, step, /* occurrence= */ 1);
+      boolean hasHalted = node.exitsWithin(MIGRATION_HALT_TIMEOUT_SECONDS) && node.hasHalted();
       (hasHalted ? haltedSteps : remainingSteps).add(step);
+      node.kill();
+      node.start();
     }
     migrationDriver.releaseFocus();
   }
 
-  /**
-   * A planned halt waits only briefly, and other faults can keep the daemon from rejoining in that
-   * time. This one runs without them.
-   */
-  private void haltAtCommonStep(ChaosNode node) {
-    if (!tryHalt(node, COMMON_STEP, Chaos.STARTUP_TIMEOUT_SECONDS)) {
-      throw new TestbedException(
-          "%s did not halt before %s:%n%s".formatted(node.name(), COMMON_STEP, node.logTail()));
-    }
-    haltedSteps.add(COMMON_STEP);
+  /** The new daemon halts before the given occurrence of the step, counted from 1. */
+  private void restartToHaltAt(ChaosNode node, String step, int occurrence) {
+    node.kill();
+    node.start(
+        Map.of(
+            "MOSD_UNSAFE_HALT_AT", step, "MOSD_UNSAFE_HALT_COUNT", Integer.toString(occurrence)));
+    awaitUp(node);
   }
 
-  /** Returns whether the daemon halted at the step in time. It is running again on return. */
-  private boolean tryHalt(ChaosNode node, String step, long timeoutSeconds) {
-    Chaos.log("  halting " + node.name() + " before " + step);
-    node.kill();
-    node.start(Map.of("MOSD_UNSAFE_HALT_AT", step));
-    awaitUp(node);
-    boolean hasHalted = node.exitsWithin(timeoutSeconds) && node.hasHalted();
-    node.kill();
-    node.start();
-    return hasHalted;
+  /**
+   * Waits until the daemon sees a peer or exits, because it takes few protocol steps while it is
+   * alone. A timeout is no error: the other lane may be isolating the node.
+   */
+  private void awaitRejoined(ChaosNode node) {
+    long deadline = System.nanoTime() + Chaos.STARTUP_TIMEOUT_SECONDS * 1_000_000_000L;
+    while (client.countUpNodes(node) < 2 && System.nanoTime() < deadline) {
+      if (node.exitsWithin(1)) {
+        return;
+      }
+    }
   }
 
   /** Waits until the daemon responds or exits. */

@@ -48,6 +48,8 @@ import java.util.stream.Collectors;
 final class TestMount implements AutoCloseable {
   private static final NodeName HOME = NodeName.of("alpha");
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+  /** A request that waits for this long is blocked, not merely slow. */
   private static final long BLOCKED_MILLIS = 500;
 
   final Path directory;

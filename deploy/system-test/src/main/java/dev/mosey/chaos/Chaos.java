@@ -113,7 +113,7 @@ public final class Chaos {
             client,
             new LoadGenerator.JobFiles(
                 log, script, jar, inputImage, home, testbed.homeDirectories()),
-            faultInjector::killedTasks,
+            faultInjector,
             options);
   }
 

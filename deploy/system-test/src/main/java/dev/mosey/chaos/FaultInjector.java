@@ -53,6 +53,9 @@ final class FaultInjector {
   private final Set<String> haltedSteps = new ConcurrentSkipListSet<>();
   private final AtomicReference<RuntimeException> firstFailure = new AtomicReference<>();
 
+  /** The uptime in seconds at which each node's disk was last freed; infinite while it is full. */
+  private final Map<String, Double> diskFreedSeconds = new ConcurrentHashMap<>();
+
   FaultInjector(
       List<ChaosNode> nodes,
       FailoverClient client,
@@ -90,6 +93,11 @@ final class FaultInjector {
   /** Returns the ids of the tasks whose workloads were killed. */
   Set<String> killedTasks() {
     return Set.copyOf(killedTasks);
+  }
+
+  /** Returns whether the node's disk was full, or being filled, at or after the given uptime. */
+  boolean wasDiskFullSince(ChaosNode node, double uptimeSeconds) {
+    return diskFreedSeconds.getOrDefault(node.name(), Double.NEGATIVE_INFINITY) >= uptimeSeconds;
   }
 
   /**
@@ -182,12 +190,7 @@ final class FaultInjector {
           flipJournalBit(nodes.get(bitFlip.node()), bitFlip.where());
       case Fault.ImageBitFlip bitFlip ->
           nodes.get(bitFlip.node()).corruptor().imageBit(bitFlip.where()).ifPresent(Bit::flip);
-      case Fault.FullDisk fullDisk -> {
-        // A daemon that is still starting would exit, and nothing would start it again.
-        awaitUp(nodes.get(fullDisk.node()));
-        testbed.disks().fill(fullDisk.node());
-        repairAfter(fullDisk.millis(), () -> testbed.disks().freeSpace(fullDisk.node()));
-      }
+      case Fault.FullDisk fullDisk -> fillDisk(fullDisk.node(), fullDisk.millis());
       case Fault.StalledDisk stalledDisk -> {
         testbed.disks().stall(stalledDisk.node());
         repairAfter(stalledDisk.millis(), () -> testbed.disks().release(stalledDisk.node()));
@@ -206,6 +209,15 @@ final class FaultInjector {
       case Fault.PowerCut powerCut -> cutPower(powerCut);
       case Fault.Night night -> runMinority(night.order().stream().map(nodes::get).toList());
     }
+  }
+
+  private void fillDisk(String node, long millis) {
+    // A daemon that is still starting would exit, and nothing would start it again.
+    awaitUp(nodes.get(node));
+    diskFreedSeconds.put(node, Double.POSITIVE_INFINITY);
+    testbed.disks().fill(node);
+    repairAfter(millis, () -> testbed.disks().freeSpace(node));
+    diskFreedSeconds.put(node, LoadGenerator.uptimeSeconds());
   }
 
   /** The split lasts as long as all of its repairs together. */

@@ -25,7 +25,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -111,7 +110,7 @@ final class LoadGenerator implements Runnable {
 
   private final FailoverClient client;
   private final JobFiles jobFiles;
-  private final Supplier<Set<String>> killedTasks;
+  private final FaultInjector faultInjector;
   private final Random random;
   private final double leaseSeconds;
   private final int unfinishedJobsMax;
@@ -149,19 +148,11 @@ final class LoadGenerator implements Runnable {
     }
   }
 
-  /**
-   * Creates a load generator.
-   *
-   * @param killedTasks supplies the ids of the tasks that the fault injector has killed
-   */
   LoadGenerator(
-      FailoverClient client,
-      JobFiles jobFiles,
-      Supplier<Set<String>> killedTasks,
-      ChaosOptions options) {
+      FailoverClient client, JobFiles jobFiles, FaultInjector faultInjector, ChaosOptions options) {
     this.client = client;
     this.jobFiles = jobFiles;
-    this.killedTasks = killedTasks;
+    this.faultInjector = faultInjector;
     this.random = new Random(options.seed() + 11);
     this.leaseSeconds = options.leaseSeconds();
     this.unfinishedJobsMax = options.unfinishedJobsMax();
@@ -261,7 +252,7 @@ final class LoadGenerator implements Runnable {
     } catch (IOException e) {
       throw new TestbedException(e.getMessage());
     }
-    Set<String> killedIds = killedTasks.get();
+    Set<String> killedIds = faultInjector.killedTasks();
     double now = uptimeSeconds();
     return submittedTasks.values().stream()
         .filter(task ->
@@ -508,13 +499,18 @@ final class LoadGenerator implements Runnable {
   /** Retries until the job is acknowledged and returns its id, or empty after giving up. */
   private Optional<String> submit(Submission submission, BooleanSupplier shouldStop) {
     while (!shouldStop.getAsBoolean()) {
+      double sentSeconds = uptimeSeconds();
       Optional<FailoverClient.Response> response = post(submission);
-      boolean isQueueFull =
-          response.filter(reply -> reply.body().path("code").asText().equals("full")).isPresent();
+      String code = response.map(reply -> reply.body().path("code").asText()).orElse("");
+      // A snapshot needs more free space than a job, so it is refused before the disk is full.
+      boolean lacksSpace =
+          code.equals("full")
+              || (code.equals("refused")
+                  && faultInjector.wasDiskFullSince(submission.node, sentSeconds));
       if (response.isPresent() && response.get().status() == 404 && isLost(submission.dependency)) {
         return Optional.empty(); // the checker reports the lost dependency
       }
-      if (response.isPresent() && !isQueueFull) {
+      if (response.isPresent() && !lacksSpace) {
         if (response.get().status() != 201 && response.get().status() != 200) {
           throw new TestbedException("a submission was rejected: " + response.get().body());
         }

@@ -33,6 +33,7 @@ import dev.mosey.node.store.NodeStore;
 import dev.mosey.node.store.blob.BlobStore;
 import dev.mosey.node.store.disk.StoreSettings;
 import dev.mosey.node.store.journal.StoreSetup;
+import dev.mosey.node.store.table.ReadTimeout;
 import dev.mosey.node.stream.AttachedStreams;
 import dev.mosey.node.stream.Attachments;
 import dev.mosey.node.stream.BlobFetcher;
@@ -591,6 +592,6 @@ final class Node {
             files,
             software,
             power);
-    return new Gateway(system, gatewayDependencies, blockingExecutor);
+    return new Gateway(system, gatewayDependencies, ReadTimeout.enableOn(blockingExecutor));
   }
 }

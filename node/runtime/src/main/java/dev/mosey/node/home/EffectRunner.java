@@ -58,6 +58,10 @@ final class EffectRunner {
   private final Set<JobId> unresolvedJobs = ConcurrentHashMap.newKeySet();
   private final Set<JobId> queriesInFlight = ConcurrentHashMap.newKeySet();
   private final Executor entryReader = DiskThread.named("task-entries");
+
+  // Reads wait while the database is unavailable, so they must not occupy the common pool.
+  private final Executor historyReader = DiskThread.named("dependencies");
+  private final Executor blobVerifier = DiskThread.named("blob-checks");
   private long ordersSent;
 
   EffectRunner(
@@ -144,7 +148,8 @@ final class EffectRunner {
   private void queryDependency(JobId job, boolean isLocal) {
     CompletionStage<Optional<BooksCommand.DependencyEnded>> response =
         isLocal
-            ? CompletableFuture.supplyAsync(() -> Optional.of(history.dependencyOutcome(job)))
+            ? CompletableFuture.supplyAsync(
+                () -> Optional.of(history.dependencyOutcome(job)), historyReader)
             : queryRemoteDependency(job);
     response.whenComplete((outcome, failure) -> {
       if (failure != null) {
@@ -243,18 +248,20 @@ final class EffectRunner {
    */
   private CompletableFuture<Void> verifyBlob(
       Blob blob, String event, Function<String, BooksCommand> lossCommand) {
-    return CompletableFuture.runAsync(() -> {
-      for (Blob link : dependencies.blobs().chainOf(blob)) {
-        String corruption = findCorruption(link);
-        if (corruption != null) {
-          LOG.warn("event={} why=\"{}\"", event, corruption);
-          // Otherwise a new upload with the same hash would be skipped as a duplicate.
-          dependencies.blobs().delete(link.sha256());
-          commandSink.accept(lossCommand.apply(corruption));
-          return;
-        }
-      }
-    });
+    return CompletableFuture.runAsync(
+        () -> {
+          for (Blob link : dependencies.blobs().chainOf(blob)) {
+            String corruption = findCorruption(link);
+            if (corruption != null) {
+              LOG.warn("event={} why=\"{}\"", event, corruption);
+              // Otherwise a new upload with the same hash would be skipped as a duplicate.
+              dependencies.blobs().delete(link.sha256());
+              commandSink.accept(lossCommand.apply(corruption));
+              return;
+            }
+          }
+        },
+        blobVerifier);
   }
 
   /**

@@ -114,6 +114,9 @@ public class ApiException extends RuntimeException {
     if (failure instanceof ApiException apiError) {
       return apiError;
     }
+    if (failure instanceof StoreException e && e.kind() == StoreException.Kind.UNAVAILABLE) {
+      return busy(e.getMessage(), e.hint());
+    }
     boolean isStorageError =
         failure instanceof StoreException || failure instanceof UncheckedIOException;
     return isStorageError && StoreException.isDiskFull(failure)

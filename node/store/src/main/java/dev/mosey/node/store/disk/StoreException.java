@@ -35,6 +35,8 @@ public final class StoreException extends RuntimeException {
     FENCED,
     /** The request was rejected, usually because of a configured limit. Nothing was written. */
     REFUSED,
+    /** The database did not respond in time. It may respond later. */
+    UNAVAILABLE,
     /** Any other I/O failure. */
     FAILED
   }

@@ -9,6 +9,7 @@ import dev.mosey.node.store.table.Commit;
 import dev.mosey.node.store.table.Commit.Family;
 import dev.mosey.node.store.table.Commit.Operation;
 import dev.mosey.node.store.table.GroupCommitWriter;
+import dev.mosey.node.store.table.ReadTimeout;
 import dev.mosey.protocol.id.NodeName;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -35,9 +36,9 @@ import org.slf4j.LoggerFactory;
  * Stores the job records of one home in PostgreSQL. Each group of commits is one transaction that
  * also checks the writer lease, so nothing is written once another node has taken over.
  *
- * <p>While the database is unavailable, writes are retried in order, so the home pauses and resumes
- * automatically. A retry is safe even if the earlier commit succeeded unnoticed, because puts and
- * deletes are idempotent and there is no other writer.
+ * <p>While the database is unavailable, reads are retried, and so are writes, in order. The home
+ * therefore pauses and resumes automatically. A retry is safe even if the earlier commit succeeded
+ * unnoticed, because puts and deletes are idempotent and there is no other writer.
  */
 public final class PostgresStore implements BooksStore {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresStore.class);
@@ -359,10 +360,16 @@ public final class PostgresStore implements BooksStore {
     if (closedAtMillis != Long.MAX_VALUE) {
       throw closedException();
     }
-    long deadlineMillis = CLOCK.millis() + database.settings().statementTimeout().toMillis();
+    long deadlineMillis =
+        ReadTimeout.isEnabled()
+            ? CLOCK.millis() + database.settings().statementTimeout().toMillis()
+            : Long.MAX_VALUE;
     return database.executeWithRetry(
         "read job records of " + home,
-        () -> CLOCK.millis() < deadlineMillis && closedAtMillis == Long.MAX_VALUE,
+        () ->
+            CLOCK.millis() < deadlineMillis
+                && closedAtMillis == Long.MAX_VALUE
+                && !Thread.currentThread().isInterrupted(),
         work);
   }
 

@@ -29,6 +29,9 @@ public final class SharedDatabase implements AutoCloseable {
   private static final Set<String> PERMANENT_ERROR_CLASSES =
       Set.of("0A", "22", "23", "3D", "3F", "42");
 
+  /** The SQLSTATEs data_corrupted and index_corrupted. */
+  private static final Set<String> CORRUPTION_STATES = Set.of("XX001", "XX002");
+
   private static final Set<String> LOGIN_ERROR_CLASSES = Set.of("28");
   private static final long BACKOFF_MILLIS_MIN = 50;
   private static final long BACKOFF_MILLIS_MAX = 2_000;
@@ -54,7 +57,7 @@ public final class SharedDatabase implements AutoCloseable {
    * Connects and creates any missing tables.
    *
    * @throws StoreException UNSUITABLE if the database does not exist, rejects the login or is not
-   *     crash-safe; FAILED if it does not respond in time
+   *     crash-safe; UNAVAILABLE if it does not respond in time
    */
   public static SharedDatabase open(SharedSettings settings) {
     SharedDatabase database = new SharedDatabase(settings, new HikariDataSource(config(settings)));
@@ -261,13 +264,18 @@ public final class SharedDatabase implements AutoCloseable {
   }
 
   private static boolean isPermanent(SQLException e) {
-    return PERMANENT_ERROR_CLASSES.contains(stateClass(e));
+    return PERMANENT_ERROR_CLASSES.contains(stateClass(e)) || CORRUPTION_STATES.contains(state(e));
   }
 
   private static String stateClass(SQLException e) {
+    String state = state(e);
+    return state.substring(0, Math.min(2, state.length()));
+  }
+
+  private static String state(SQLException e) {
     for (Throwable cause = e; cause != null; cause = cause.getCause()) {
       if (cause instanceof SQLException sql && sql.getSQLState() != null) {
-        return sql.getSQLState().substring(0, Math.min(2, sql.getSQLState().length()));
+        return sql.getSQLState();
       }
     }
     return "";
@@ -287,6 +295,13 @@ public final class SharedDatabase implements AutoCloseable {
           "check mosd.store.postgresql.url, user and password-file",
           e);
     }
+    if (CORRUPTION_STATES.contains(state(e))) {
+      return new StoreException(
+          StoreException.Kind.CORRUPT,
+          "the database " + name() + " is corrupt: " + rootMessage(e),
+          "nothing was skipped or changed; restore the database from a backup",
+          e);
+    }
     if (isPermanent(e)) {
       return new StoreException(
           StoreException.Kind.FAILED,
@@ -295,7 +310,7 @@ public final class SharedDatabase implements AutoCloseable {
           e);
     }
     return new StoreException(
-        StoreException.Kind.FAILED,
+        StoreException.Kind.UNAVAILABLE,
         "the database " + name() + " is unavailable: " + rootMessage(e),
         "check that the database is running and reachable from this node; no acknowledged data was"
             + " lost",

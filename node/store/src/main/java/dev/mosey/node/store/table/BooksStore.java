@@ -17,6 +17,8 @@ import java.util.function.Supplier;
  *
  * <p>Writes use group commit, and a commit's future completes when it is durable. Futures complete
  * on the writer thread, so callbacks must be short or asynchronous.
+ *
+ * <p>While a database is unavailable, writes and reads wait for it; see {@link ReadTimeout}.
  */
 public interface BooksStore extends AutoCloseable {
   /** The delay before retrying a commit that was refused because the write queue is full. */

@@ -349,8 +349,9 @@ final class FaultInjector {
    */
   private void awaitRejoined(ChaosNode node) {
     long deadline = System.nanoTime() + Chaos.STARTUP_TIMEOUT_SECONDS * 1_000_000_000L;
-    while (client.countUpNodes(node) < 2 && System.nanoTime() < deadline) {
-      if (node.exitsWithin(1)) {
+    while (client.countUpNodes(node) < 2 && !node.exitsWithin(1)) {
+      if (System.nanoTime() > deadline) {
+        Chaos.log("  " + node.name() + " has not rejoined; continuing");
         return;
       }
     }

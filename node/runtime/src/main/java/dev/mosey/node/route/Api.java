@@ -151,14 +151,21 @@ public final class Api {
       return ApiResponse.of(ApiException.badRequest(invalidArgument.getMessage()).problem());
     }
     if (cause instanceof java.util.concurrent.TimeoutException) {
-      return ApiResponse.of(
-          ApiException.busy("the request timed out: the node is too busy", "try again later")
-              .problem());
+      return ApiResponse.of(timedOut(request).problem());
     }
     LOG.error("event=request-failed method={} path={}", request.method(), request.path(), cause);
     return ApiResponse.of(
         new ApiException(
                 500, "internal", "internal error on the node; see its log for details", null)
             .problem());
+  }
+
+  /** A change stays queued after its timeout, for example until the database returns. */
+  private static ApiException timedOut(ApiRequest request) {
+    return request.method().equals("GET")
+        ? ApiException.busy("the request timed out: the node is too busy", "try again later")
+        : ApiException.busy(
+            "the request timed out, but may still take effect: the node is too busy",
+            "wait until the node responds, and check the result before you repeat the request");
   }
 }

@@ -8,6 +8,7 @@ import dev.mosey.protocol.json.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 
 class ApiTest {
@@ -53,6 +54,19 @@ class ApiTest {
         .contains("fixed");
     assertThat(new String(send("GET", "/nodes/al%20pha").body(), StandardCharsets.UTF_8))
         .isEqualTo("[\"al pha\"]");
+  }
+
+  @Test
+  void warnsThatTimedOutChangeMayStillTakeEffect() {
+    api.add(Route.get("slow", AUTHENTICATED, (_, _) -> timeOut()))
+        .add(Route.post("slow", AUTHENTICATED, (_, _) -> timeOut()));
+    assertThat(send("POST", "/slow").status()).isEqualTo(503);
+    assertThat(problem("POST", "/slow").title()).contains("may still take effect");
+    assertThat(problem("GET", "/slow").title()).doesNotContain("may still take effect");
+  }
+
+  private static CompletableFuture<ApiResponse> timeOut() {
+    return CompletableFuture.failedFuture(new TimeoutException());
   }
 
   @Test

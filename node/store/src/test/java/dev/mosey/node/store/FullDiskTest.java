@@ -137,6 +137,14 @@ class FullDiskTest {
       assertThat(store.directory().space().admitsNewWork()).isTrue();
 
       fillDiskLeaving(5 * MEBIBYTE);
+      // A write reuses a reading of the free space that is less than 50 ms old.
+      Await.until(
+          Duration.ofSeconds(30),
+          "a write to notice the lack of space",
+          () -> {
+            commit(store);
+            return !store.directory().space().hadSpaceForNewWork();
+          });
       for (int i = 0; i < 100; i++) {
         commit(store);
       }
@@ -166,7 +174,7 @@ class FullDiskTest {
       assertThat(mountPoint.resolve("data/ballast")).hasSize(8 * MEBIBYTE);
     }
     try (NodeStore store = open(spaceConfig)) {
-      assertThat(readEventNumbers(store)).hasSize(303);
+      assertThat(readEventNumbers(store)).hasSize(Math.toIntExact(acknowledgedCount));
     }
   }
 

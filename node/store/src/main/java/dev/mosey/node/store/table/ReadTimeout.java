@@ -1,12 +1,14 @@
 package dev.mosey.node.store.table;
 
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * Marks the tasks whose reads fail if the database stays unavailable. The gateway uses it to answer
  * clients in time. All other reads wait for the database, as writes do, so that background work
  * cannot mistake an outage for a permanent failure.
  */
+@NullMarked
 public final class ReadTimeout {
   private static final ScopedValue<Boolean> IS_ENABLED = ScopedValue.newInstance();
 

@@ -93,6 +93,9 @@ public final class FileServer {
     });
     // The daemon of an older version passes no directory.
     Path sessionsDirectory = Path.of(arguments.length > 3 ? arguments[3] : SESSIONS_DIRECTORY);
+    if (!ServerLock.claim(sessionsDirectory, arguments[0])) {
+      return;
+    }
     FileServer server =
         new FileServer(
             arguments[0],

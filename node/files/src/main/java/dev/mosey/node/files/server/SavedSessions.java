@@ -31,7 +31,8 @@ final class SavedSessions {
   SavedSessions(Path directory) {
     this.directory = directory;
     for (File file : Objects.requireNonNullElse(directory.toFile().listFiles(), new File[0])) {
-      if (System.currentTimeMillis() - file.lastModified() > RETENTION.toMillis()) {
+      if (!file.getName().equals(ServerLock.FILE)
+          && System.currentTimeMillis() - file.lastModified() > RETENTION.toMillis()) {
         file.delete();
       }
     }

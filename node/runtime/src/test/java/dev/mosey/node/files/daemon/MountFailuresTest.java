@@ -131,6 +131,33 @@ class MountFailuresTest {
     assertThat(isLocked()).isFalse();
   }
 
+  /** The new daemon starts a second server, which must not replace the one that has the lock. */
+  @Test
+  @Tag("extended")
+  void lockSurvivesHomeDaemonRestartWhileFileServerIsStalled() throws IOException {
+    TestMount.Task holder = mount.start("beta", HOLD_LOCK);
+    assertThat(holder.readLine()).isEqualTo("locked");
+    ProcessHandle server = mount.helpersOf("alpha").getFirst();
+    mount.stopHome();
+    mount.runAtHome("kill -STOP " + server.pid());
+    mount.startHome();
+    TestMount.Task rival = mount.start("beta", "flock -n lock true || echo taken");
+    TestMount.await(() -> hasOtherServerThan(server));
+    TestMount.await(() -> !hasOtherServerThan(server) || holder.lost.isDone());
+    mount.runAtHome("kill -CONT " + server.pid());
+    assertThat(holder.lost).isNotDone();
+    assertThat(rival.readRemainingOutput()).isEqualTo("taken");
+    holder.proceed();
+    assertThat(holder.finish().outcome()).isEqualTo(Outcome.DELIVERED);
+    assertThat(mount.file("out")).hasContent("late");
+  }
+
+  private boolean hasOtherServerThan(ProcessHandle server) {
+    return mount.helpersOf("alpha").stream()
+        .filter(helper -> helper.info().command().orElse("").endsWith("/java"))
+        .anyMatch(helper -> !helper.equals(server));
+  }
+
   @Test
   void fileServerCrashLosesOnlyTasksWithLocks() throws IOException {
     Files.writeString(mount.file("input"), "old");

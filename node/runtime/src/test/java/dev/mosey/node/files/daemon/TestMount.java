@@ -176,9 +176,14 @@ final class TestMount implements AutoCloseable {
 
   /** Replaces the home's daemon. Its file server stays. */
   void restartHome() throws IOException {
+    stopHome();
+    startHome();
+  }
+
+  /** Stops the home's daemon. Its file server stays. */
+  void stopHome() throws IOException {
     dropConnections(false);
     home.close();
-    startHome();
   }
 
   /** Stops the daemon and then kills the file server, as systemd does. */

@@ -1,6 +1,7 @@
 package dev.mosey.node.home;
 
 import dev.mosey.node.store.blob.BlobStore;
+import dev.mosey.node.store.disk.StoreException;
 import dev.mosey.protocol.api.JobView;
 import dev.mosey.protocol.api.JobViewBuilder;
 import dev.mosey.protocol.id.ProcessId;
@@ -50,6 +51,10 @@ public final class TaskInputs {
                   .withInput(spec.entries() == null ? null : inputOf(entries.entryOf(spec, id))))
           .build();
     } catch (RuntimeException unreadableList) {
+      if (unreadableList instanceof StoreException e
+          && e.kind() == StoreException.Kind.UNAVAILABLE) {
+        throw e;
+      }
       return task; // The task itself fails with that reason.
     }
   }

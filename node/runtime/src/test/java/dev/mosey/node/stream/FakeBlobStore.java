@@ -31,6 +31,9 @@ public final class FakeBlobStore implements BlobStore {
   /** Set to true to simulate a full disk. */
   public volatile boolean isFull;
 
+  /** If set, {@link #open} throws it. */
+  public volatile StoreException openFailure;
+
   public FakeBlobStore(Path root) {
     this.root = root;
     try {
@@ -125,6 +128,9 @@ public final class FakeBlobStore implements BlobStore {
 
   @Override
   public InputStream open(String sha256) {
+    if (openFailure != null) {
+      throw openFailure;
+    }
     try {
       return Files.newInputStream(path(sha256));
     } catch (IOException e) {

@@ -163,14 +163,32 @@ static bool follows_name(pid_t tail) {
   return false;
 }
 
-/* These have no directory open, but skip a file whose device number changes between stat and open. */
-static int check_copying(pid_t pid) {
+static bool is_repository(const char *directory) {
+  if (access(format("%s/.git", directory), F_OK) == 0) return true;
+  return access(format("%s/HEAD", directory), F_OK) == 0 && access(format("%s/objects", directory), F_OK) == 0;
+}
+
+/* Git searches upwards for its repository and then enters it. It gives up if the device number changes on the way. */
+static bool is_below_repository(pid_t git) {
+  char directory[PATH_MAX] = "";
+  if (readlink(format("/proc/%d/cwd", git), directory, sizeof directory - 1) < 0 || is_repository(directory)) return false;
+  for (char *slash; (slash = strrchr(directory, '/'));) {
+    *slash = 0;
+    if (is_repository(directory)) return true;
+  }
+  return false;
+}
+
+/* These programs compare device numbers without having a directory open. cp skips a file whose number changes between stat and open. */
+static int check_device_comparisons(pid_t pid) {
   char name[32];
   read_proc_file(pid, "comm", name, sizeof name);
   name[strcspn(name, "\n")] = 0;
   bool copies = strcmp(name, "cp") == 0 || strcmp(name, "mv") == 0 || strcmp(name, "install") == 0;
   if (!obstacle && copies && state_of(pid) != 'Z') obstacle = format("the job is running %s, which could skip a file after a migration", name);
   if (!obstacle && strcmp(name, "tail") == 0 && follows_name(pid)) obstacle = "the job is running tail -F, which would print its file again after a migration";
+  if (!obstacle && strcmp(name, "git") == 0 && is_below_repository(pid))
+    obstacle = "the job is running git in a subdirectory, and git could miss its repository after a migration";
   return 0;
 }
 
@@ -197,7 +215,7 @@ const char *transient_obstacle(const struct snapshot *snapshot) {
     if (!obstacle) obstacle = transient_descriptor_obstacle(descriptor);
   }
   each_thread(check_robust_mutexes);
-  each_process(check_copying);
+  each_process(check_device_comparisons);
   each_process(check_zombie);
   job = NULL;
   return obstacle;

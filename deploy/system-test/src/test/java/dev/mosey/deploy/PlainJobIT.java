@@ -3,6 +3,7 @@ package dev.mosey.deploy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mosey.node.keeper.OrphanSweep;
+import dev.mosey.testkit.Prerequisites;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -288,6 +289,46 @@ class PlainJobIT {
     job.start("echo ready >log; tail ---disable-inotify " + option + " log");
 
     assertThat(job.sendCommand("keep")).startsWith(reply);
+  }
+
+  /** Git reads its configuration, here from a named pipe, before it searches for the repository. */
+  @ParameterizedTest
+  @CsvSource({
+    "work/src, unable",
+    "bare/refs, unable",
+    "work, kept",
+    "work/module, kept",
+    "bare, kept",
+    "/, kept"
+  })
+  void refusesCheckpointWhileGitSearchesForItsRepository(String directory, String reply)
+      throws IOException {
+    Prerequisites.assumeInstalled("git");
+    job.start(
+        """
+        git init -q --bare bare; git init -q work; git init -q --separate-git-dir=store work/module
+        mkdir work/src; mkfifo config
+        GIT_CONFIG_GLOBAL=$PWD/config env -C %s git status &
+        exec 3>config; ready
+        """
+            .formatted(directory));
+
+    assertThat(job.sendCommand("keep")).startsWith(reply);
+  }
+
+  /** Libraries such as GitPython keep this command running for the whole job. */
+  @Test
+  void migratesGitThatHasFoundItsRepository() throws IOException {
+    Prerequisites.assumeInstalled("git");
+    job.start(
+        """
+        git init -q work; mkdir work/src; mkfifo questions answers
+        git -C work/src cat-file --batch-check <questions >answers &
+        exec 3>questions 4<answers; echo first >&3; read -r answer <&4
+        ready; echo second >&3; head -1 <&4
+        """);
+
+    assertThat(job.migrate("beta").finish()).isEqualTo("second missing\n");
   }
 
   @Test
